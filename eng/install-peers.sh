@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the foreign programs that the tests compare against: Apache ZooKeeper 3.8 (server, shell, C client), kazoo, Curator,
-# a JDK, strace, a Kerberos KDC, Prometheus, Chromium, Wine, and what links native code. Debian 12. Safe to run twice; when all are present it does nothing.
+# a JDK, strace, a Kerberos KDC, Prometheus, Redis, PostgreSQL, Chromium, Wine, and what links native code.
+# Debian 12. Safe to run twice; when all are present it does nothing.
 set -euo pipefail
 
 packages=(
@@ -12,6 +13,7 @@ packages=(
     strace gcc libc6-dev zlib1g-dev
     krb5-kdc krb5-admin-server libgssapi-krb5-2
     prometheus
+    redis-server postgresql
     chromium
     wine wine64
 )

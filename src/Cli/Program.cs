@@ -1,0 +1,6 @@
+namespace Coordination.Cli;
+
+internal static class Program
+{
+    private static int Main() => 2;
+}
