@@ -5,6 +5,7 @@ using Coordination.Bench.Changes;
 using Coordination.Bench.Clients;
 using Coordination.Bench.Ensembles;
 using Coordination.Bench.Footprint;
+using Coordination.Bench.Locks;
 using Coordination.Bench.Stubs;
 using Coordination.Bench.Targets;
 
@@ -64,6 +65,9 @@ root.Add(ScalingCommand.Create(args));
 root.Add(CatchUpCommand.Create(args));
 root.Add(ClientCommand.Create(args));
 root.Add(ClientCommand.Peer());
+root.Add(LocksCommand.Create(args));
+root.Add(LockGrowthCommands.Waiters());
+root.Add(LockGrowthCommands.Names());
 root.Add(ChangesCommand.Create(args));
 root.Add(FootprintCommands.Memory(args));
 root.Add(FootprintCommands.Start(args));

@@ -1,0 +1,58 @@
+using Coordination.Bench.Targets;
+using Coordination.Client;
+using Coordination.Recipes;
+using Medallion.Threading.Postgres;
+using Medallion.Threading.Redis;
+using Npgsql;
+using StackExchange.Redis;
+
+namespace Coordination.Bench.Locks;
+
+/// <summary>One client of a lock server, as one application instance would have.</summary>
+/// <param name="AcquireAsync">Acquires the named lock. Disposing the result releases it.</param>
+/// <param name="Close">Closes the client's connections.</param>
+internal sealed record LockClient(Func<string, ValueTask<IAsyncDisposable>> AcquireAsync, Action Close);
+
+/// <summary>A running server and the library that takes locks on it. Both have their default settings.</summary>
+internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect) : IDisposable
+{
+    public ServerProcess Server => server;
+
+    /// <summary>The SDK on a Coordination or Apache ZooKeeper server.</summary>
+    public static LockSystem Sdk(ServerProcess server) => new(server, () =>
+    {
+        var client = CoordinationClient.Create(server.EndPoint.ToString());
+        return new LockClient(async name => await client.CreateLock($"/locks/{name}").AcquireAsync(), client.Dispose);
+    });
+
+    /// <summary>DistributedLock.Redis. A durable server fsyncs every write.</summary>
+    public static LockSystem Redis(bool isDurable)
+    {
+        ServerProcess server = PeerServers.Redis(isDurable);
+        return new LockSystem(server, () =>
+        {
+            var connection = ConnectionMultiplexer.Connect(server.EndPoint.ToString());
+            IDatabase database = connection.GetDatabase();
+            return new LockClient(async name => await new RedisDistributedLock(name, database).AcquireAsync(), connection.Dispose);
+        });
+    }
+
+    /// <summary>DistributedLock.Postgres, which uses advisory locks.</summary>
+    public static LockSystem PostgreSql()
+    {
+        ServerProcess server = PeerServers.PostgreSql();
+        return new LockSystem(server, () =>
+        {
+            // The application name gives each client its own pool. The pool stays under the server's limit of 100 connections.
+            string connection = $"Host=127.0.0.1;Port={server.EndPoint.Port};Username=postgres;Maximum Pool Size=90;"
+                + $"Application Name={Guid.NewGuid():N}";
+            return new LockClient(
+                async name => await new PostgresDistributedLock(new PostgresAdvisoryLockKey(name, allowHashing: true), connection).AcquireAsync(),
+                NpgsqlConnection.ClearAllPools);
+        });
+    }
+
+    public LockClient Connect() => connect();
+
+    public void Dispose() => server.Dispose();
+}

@@ -1,0 +1,99 @@
+using System.CommandLine;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+
+namespace Coordination.Bench.Locks;
+
+/// <summary>`locks`: compares the SDK's lock with DistributedLock on Redis and PostgreSQL. The exit code is 1 if a target is missed.</summary>
+internal static class LocksCommand
+{
+    private const int Redis = 1;
+    private const int DurableRedis = 2;
+    private const int PostgreSql = 3;
+
+    private static readonly (LockWorkload Workload, int Peer, double Target)[] Rows =
+    [
+        (new("One lock, one caller", Clients: 1, Callers: 1, NewNames: false), Redis, 0.7),
+        (new("A new name per request, one caller", Clients: 1, Callers: 1, NewNames: true), DurableRedis, 1.5),
+        (new("A new name per request, 64 callers", Clients: 1, Callers: 64, NewNames: true), DurableRedis, 1.3),
+        (new("One lock, ten clients", Clients: 10, Callers: 1, NewNames: false), PostgreSql, 1.5),
+        (new("One lock, 200 callers of one client", Clients: 1, Callers: 200, NewNames: false), PostgreSql, 2),
+    ];
+
+    public static Command Create(string[] typed)
+    {
+        var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
+        var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 1 };
+        var rows = new Option<int[]>("--rows")
+        {
+            Description = "The workloads to run, from 1 to 5.",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => [.. Enumerable.Range(1, Rows.Length)],
+        };
+        var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var command = new Command("locks", "Compare locks with DistributedLock on Redis and PostgreSQL.") { runs, seconds, rows, jit, markdown };
+        command.SetAction(async (arguments, _) =>
+        {
+            if (!arguments.GetValue(jit))
+                KnownServers.UsePublished();
+            (Table table, bool isMet) = await MeasureAsync(
+                arguments.GetValue(rows)!, arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+            table.Show();
+            if (arguments.GetValue(markdown))
+            {
+                BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "locks", BenchmarkPage.Section(
+                    string.Join(' ', typed), $"Server build: {KnownServers.Build}. Medians of {arguments.GetValue(runs)} runs.", table));
+            }
+
+            return isMet ? 0 : 1;
+        });
+        return command;
+    }
+
+    private static async Task<(Table Table, bool IsMet)> MeasureAsync(int[] rows, int runs, TimeSpan duration)
+    {
+        using LockSystem ours = LockSystem.Sdk(KnownServers.Ours(KnownServers.OurName, []));
+        using LockSystem redis = LockSystem.Redis(isDurable: false);
+        using LockSystem durableRedis = LockSystem.Redis(isDurable: true);
+        using LockSystem postgreSql = LockSystem.PostgreSql();
+        LockSystem[] systems = [ours, redis, durableRedis, postgreSql];
+        var table = new Table("Lock cycles per second (medians)",
+        [
+            "Workload", .. systems.Select(static system => system.Server.Name), "Ratio", "Longest wait in ms, in the same order",
+            Table.TargetColumn, Table.MetColumn,
+        ]);
+        bool isMet = true;
+        foreach ((LockWorkload workload, int peer, double target) in Rows.Where((_, index) => rows.Contains(index + 1)))
+        {
+            // Run 0 is the warm-up. The systems take turns, so that a slow period of the machine affects them all.
+            List<LockRun>[] results = [.. systems.Select(static _ => new List<LockRun>())];
+            for (int run = 0; run <= runs; run++)
+            {
+                foreach ((int index, LockSystem system) in systems.Index())
+                {
+                    LockRun result = await workload.RunAsync(system, duration);
+                    if (run > 0)
+                        results[index].Add(result);
+                }
+            }
+
+            double ratio = Median(results[0].Zip(results[peer], static (own, other) => own.PerSecond / other.PerSecond));
+            isMet &= ratio >= target;
+            table.Add(
+            [
+                workload.Title,
+                .. results.Select(static result => Table.Number(Median(result.Select(static run => run.PerSecond)))),
+                $"{Table.Ratio(ratio)} {systems[peer].Server.Name}",
+                string.Join(" / ", results.Select(static result => $"{Median(result.Select(static run => run.LongestWait.TotalMilliseconds)):N0}")),
+                Table.Ratio(target),
+                ratio >= target ? "yes" : "NO",
+            ]);
+        }
+
+        return (table, isMet);
+    }
+
+    private static double Median(IEnumerable<double> values) =>
+        values.Order().ToArray() is { Length: > 0 } sorted ? sorted[sorted.Length / 2] : double.NaN;
+}
