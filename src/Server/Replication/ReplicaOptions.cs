@@ -25,8 +25,8 @@ internal sealed record ReplicaOptions
     /// <summary>The interval between scans for empty containers; 0 disables them.</summary>
     public int ContainerCheckIntervalMilliseconds { get; init; } = 60_000;
 
-    /// <summary>The maximum number of containers deleted per minute.</summary>
-    public int ContainerMaxPerMinute { get; init; } = 10_000;
+    /// <summary>The maximum number of containers deleted per minute; <see cref="int.MaxValue"/> for no limit.</summary>
+    public int ContainerMaxPerMinute { get; init; } = int.MaxValue;
 
     /// <summary>How long a container that never had a child is kept; 0 for no limit.</summary>
     public long ContainerMaxNeverUsedMilliseconds { get; init; }

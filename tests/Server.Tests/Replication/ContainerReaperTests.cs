@@ -127,6 +127,82 @@ public sealed class ContainerReaperTests
         Assert.NotNull(driver.Replica.State.Tree.Find("/set"));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void By_default_empty_containers_do_not_pile_up_however_fast_they_appear(int levels)
+    {
+        var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
+        DataTree tree = driver.Replica.State.Tree;
+        int most = 0;
+
+        // 100,000 containers in one second, long before the first periodic check.
+        for (int round = 0; round < 100; round++)
+        {
+            for (int i = 0; i < 1000 / levels; i++)
+                AddUsedContainer(tree, $"/c{round}-{i}", levels);
+            most = Math.Max(most, tree.Indexes.Containers.Count);
+            RunFor(driver, 10);
+        }
+
+        Assert.InRange(most, 1, 11_000 * levels);
+    }
+
+    [Fact]
+    public void Many_containers_in_use_do_not_keep_the_server_checking()
+    {
+        var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
+        DataTree tree = driver.Replica.State.Tree;
+        for (int i = 0; i < 25_000; i++)
+            tree.Create($"/c{i}", [], AclTable.OpenList, ZnodeOwner.Container, 1, new Zxid(1), 0, out _);
+
+        RunFor(driver, 10);
+
+        Assert.InRange(driver.Replica.NextTickAt - driver.Now, 59_000, 60_000);
+        Assert.Equal(25_000, tree.Indexes.Containers.Count);
+    }
+
+    [Theory]
+    [InlineData(7_000)]
+    [InlineData(45_000)]
+    [InlineData(600_000)]
+    public void An_explicit_limit_sets_the_pace(int perMinute)
+    {
+        const int Containers = 25_000;
+        var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = perMinute });
+        DataTree tree = driver.Replica.State.Tree;
+        for (int i = 0; i < Containers; i++)
+            AddUsedContainer(tree, $"/c{i}", 1);
+
+        RunFor(driver, 59_000);
+        Assert.Equal(Containers, tree.Indexes.Containers.Count);
+        RunFor(driver, 2000);
+
+        Assert.InRange(Containers - tree.Indexes.Containers.Count, (perMinute / 60) - 10, (perMinute / 60) + 11);
+    }
+
+    /// <summary>Ticks whenever the replica asks for it, as the runtime does.</summary>
+    private static void RunFor(ReplicaDriver driver, long milliseconds)
+    {
+        long end = driver.Now + milliseconds;
+        for (int turns = 0; driver.Replica.NextTickAt <= end; turns++)
+        {
+            Assert.True(turns < 10_000, "The replica keeps asking for a tick.");
+            driver.Advance(Math.Max(0, driver.Replica.NextTickAt - driver.Now));
+        }
+
+        driver.Now = end;
+    }
+
+    /// <summary>Adds nested containers, the innermost of which has had a child.</summary>
+    private static void AddUsedContainer(DataTree tree, string path, int levels)
+    {
+        for (int level = 0; level < levels; level++, path += "/x")
+            tree.Create(path, [], AclTable.OpenList, ZnodeOwner.Container, 1, new Zxid(1), 0, out _);
+        tree.Create(path, [], AclTable.OpenList, 0, 1, new Zxid(1), 0, out _);
+        tree.Delete(path, new Zxid(1), out _);
+    }
+
     private Znode? Find(string path) => _driver.Replica.State.Tree.Find(path);
 
     private void Container(string path) =>

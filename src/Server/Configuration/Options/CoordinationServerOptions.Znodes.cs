@@ -3,15 +3,18 @@ namespace Coordination.Server;
 /// <content>Container znodes, TTL znodes, quotas and reconfiguration.</content>
 public sealed partial class CoordinationServerOptions
 {
-    /// <summary>The interval between checks for empty containers (<c>znode.container.checkIntervalMs</c>).</summary>
+    /// <summary>
+    /// The interval between checks for empty containers (<c>znode.container.checkIntervalMs</c>). Unless
+    /// <see cref="ContainersPerMinute"/> is set, the server checks sooner when 10,000 or more containers have been added.
+    /// </summary>
     /// <value>1 ms to 24 days. Default: 1 min.</value>
     public TimeSpan ContainerCheckInterval { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The maximum number of empty containers and expired TTL znodes deleted per minute (<c>znode.container.maxPerMinute</c>).
     /// </summary>
-    /// <value>1 or more. Default: 10000.</value>
-    public int ContainersPerMinute { get; set; } = 10_000;
+    /// <value>1 or more. Default: <see cref="int.MaxValue"/>, which means no limit.</value>
+    public int ContainersPerMinute { get; set; } = int.MaxValue;
 
     /// <summary>How long a container that has never had a child is kept (<c>znode.container.maxNeverUsedIntervalMs</c>).</summary>
     /// <value>Up to 24 days, or zero to keep it forever. Default: zero.</value>

@@ -5,28 +5,45 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Periodically finds znodes to delete, and returns them at an even pace. A container is due when its last child is gone or, if
-/// configured, when it has waited too long for its first. A TTL znode is due when it has no children and was not modified within its TTL.
+/// Periodically finds znodes to delete. A container is due when its last child is gone or, if configured, when it has waited too long
+/// for its first. A TTL znode is due when it has no children and was not modified within its TTL.
 /// </summary>
+/// <remarks>
+/// With a limit per minute, deletions follow an even pace. Without one they are immediate, and a scan also starts when many containers
+/// have been added, so that their number stays flat however fast clients create them.
+/// </remarks>
 internal sealed class ContainerReaper(ReplicaOptions options)
 {
     /// <summary>The number of znodes checked per turn, which takes at most a few milliseconds.</summary>
     private const int Slice = 4096;
 
-    /// <summary>The scan pauses while this many paths wait to be deleted.</summary>
-    private const int MostDue = 10_000;
+    /// <summary>The number of added containers that starts an early scan.</summary>
+    private const int EarlyScanGrowth = 10_000;
 
     private readonly Queue<string> _due = new();
-    private readonly long _spacing = 60_000L / Math.Max(1, Math.Min(options.ContainerMaxPerMinute, 60_000));
+    private readonly bool _isPaced = options.ContainerMaxPerMinute != int.MaxValue;
     private long _nextLook = long.MaxValue;
-    private long _nextTake;
     private long _nextSlice;
+    private long _scanStart;
+    private long _taken;
+    private int _keptContainers;
     private bool _isLooking;
 
+    /// <summary>The scan pauses while this many paths wait. Without pacing they are all deleted in one turn, so there are fewer.</summary>
+    private int MostDue => _isPaced ? 10_000 : Slice;
+
+    /// <summary>The pace counts from the start of the scan, so late ticks catch up.</summary>
+    private long NextTake => _isPaced ? _scanStart + (_taken * 60_000 / Math.Max(1, options.ContainerMaxPerMinute)) : _scanStart;
+
     /// <summary>When there is work next, in monotonic milliseconds.</summary>
-    public long NextAt => _isLooking && _due.Count < MostDue
-        ? _nextSlice
-        : _due.Count > 0 ? Math.Min(_nextTake, _isLooking ? long.MaxValue : _nextLook) : _nextLook;
+    public long NextAt(DataTree tree, long now)
+    {
+        if (_isLooking)
+            return _due.Count < MostDue ? _nextSlice : NextTake;
+        if (_due.Count > 0)
+            return Math.Min(NextTake, _nextLook);
+        return HasGrown(tree) ? Math.Min(now, _nextLook) : _nextLook;
+    }
 
     public void Start(long now)
     {
@@ -43,19 +60,36 @@ internal sealed class ContainerReaper(ReplicaOptions options)
             return;
         }
 
-        if (now.MonotonicMilliseconds < _nextLook)
+        if (now.MonotonicMilliseconds < _nextLook && !HasGrown(tree))
             return;
 
         _nextLook = now.MonotonicMilliseconds + options.ContainerCheckIntervalMilliseconds;
         if (_due.Count > 0)
             return;
 
-        _nextTake = now.MonotonicMilliseconds;
+        _scanStart = now.MonotonicMilliseconds;
+        _taken = 0;
+        _keptContainers = 0;
         tree.Indexes.Containers.Rewind();
         tree.Indexes.TimesToLive.Rewind();
         _isLooking = true;
         Look(tree, now);
     }
+
+    /// <summary>Takes the next path to delete, if the pace allows it.</summary>
+    public bool TryTake(long now, [NotNullWhen(true)] out string? path)
+    {
+        path = null;
+        if (now < NextTake || !_due.TryDequeue(out path))
+            return false;
+
+        _taken++;
+        return true;
+    }
+
+    // The threshold rises with the containers that the last scan kept, so scanning costs at most nine checks per new container.
+    private bool HasGrown(DataTree tree) => !_isPaced && _nextLook != long.MaxValue
+        && tree.Indexes.Containers.Count - _keptContainers >= Math.Max(EarlyScanGrowth, _keptContainers / 8);
 
     private void Look(DataTree tree, ReplicaTime now)
     {
@@ -69,20 +103,10 @@ internal sealed class ContainerReaper(ReplicaOptions options)
 
             if (znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, options.ContainerMaxNeverUsedMilliseconds))
                 _due.Enqueue(znode.Path);
+            else if (znode.Stat.EphemeralOwner == ZnodeOwner.Container)
+                _keptContainers++;
         }
 
         _nextSlice = now.MonotonicMilliseconds;
-    }
-
-    /// <summary>Takes the next path to delete, if the pace allows it.</summary>
-    public bool TryTake(long now, [NotNullWhen(true)] out string? path)
-    {
-        path = null;
-        if (now < _nextTake || !_due.TryDequeue(out path))
-            return false;
-
-        // The pace counts from the scheduled time, so late ticks catch up.
-        _nextTake += _spacing;
-        return true;
     }
 }

@@ -26,7 +26,9 @@ internal sealed class Housekeeping(
     private long _checkedAt;
 
     /// <summary>When <see cref="Run"/> next has work, in monotonic milliseconds.</summary>
-    public long NextAt => IsBatchInFlight ? _checkedAt + CheckInterval : Math.Min(sessions.NextDeadline, _reaper.NextAt);
+    public long NextAt => IsBatchInFlight
+        ? _checkedAt + CheckInterval
+        : Math.Min(sessions.NextDeadline, _reaper.NextAt(applied.State.Tree, context.Now));
 
     private bool IsBatchInFlight => applied.LastProcessed < _batchEnd;
 
