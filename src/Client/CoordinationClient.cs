@@ -14,6 +14,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     private readonly AccessLists _access;
     private readonly SessionLoop _loop;
     private readonly CallRetry? _retry;
+    private readonly EnsembleProbe _probe;
     private readonly CancellationTokenSource _closing = new();
     private readonly Lock _gate = new();
     private volatile ClientParts? _parts;
@@ -45,6 +46,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _loop = new(_options, services?.Clock ?? SuspendAwareClock.Instance, services, _log, _metrics);
         _metrics.Show(_loop);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure) : null;
+        _probe = new(this, TlsSettings.Of(_options.Tls, services?.ConfigureTls));
         Quorum = new(_loop, _options.QuorumConfirmationAge);
     }
 

@@ -235,6 +235,17 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <returns>The active configuration of the connected server, or <see langword="null"/> if it is a standalone server.</returns>
     ValueTask<QuorumConfiguration?> GetConfigAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>Asks every server for its status, in parallel. The method also works without a quorum.</summary>
+    /// <remarks>
+    /// The client sends the four-letter command <c>srvr</c>, with its TLS settings, to the servers of the connection string. Without TLS,
+    /// it also asks the members whose client addresses are in the ensemble configuration.
+    /// </remarks>
+    /// <param name="options">The timeout and the level of detail, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="cancellationToken">A token that cancels the requests.</param>
+    /// <returns>The status of each server, or the reason why it did not answer.</returns>
+    ValueTask<EnsembleStatus> GetEnsembleStatusAsync(EnsembleStatusOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException("This client cannot ask servers for their status.");
+
     /// <summary>Changes the members of the ensemble.</summary>
     /// <remarks>
     /// Requires <c>reconfigEnabled</c> on the servers and write permission on <c>/zookeeper/config</c>, which initially only the superuser

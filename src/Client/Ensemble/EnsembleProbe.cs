@@ -1,0 +1,81 @@
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>Collects the status of all servers for one client.</summary>
+internal sealed class EnsembleProbe(CoordinationClient client, TlsSettings? tls)
+{
+    // Without a quorum the member list cannot be read, and that is when the caller most needs to see every member.
+    private volatile QuorumConfiguration? _configuration;
+
+    public async Task<EnsembleStatus> RunAsync(IEnumerable<ServerAddress> listed, EnsembleStatusOptions options, CancellationToken cancellationToken)
+    {
+        List<ServerProbe> probes = [.. listed.Distinct().Select(address => new ServerProbe(address, tls, options.Timeout))];
+        bool hadSession = client.State == SessionState.Connected;
+        EnsembleServer[] servers = await Task.WhenAll(probes.Select(probe => probe.GetStatusAsync(cancellationToken)));
+        if (servers.Any(IsServingMember))
+            await ReadConfigurationAsync(options.Timeout, cancellationToken);
+
+        QuorumConfiguration? configuration = _configuration;
+        if (configuration is not null)
+            await MemberMatcher.IdentifyAsync(probes, configuration, tls is not null, options.Timeout, cancellationToken);
+        await Task.WhenAll(probes.Where((probe, i) => probe.Id is null && IsServingMember(servers[i]))
+            .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.AskAsync("conf", cancellationToken))));
+
+        // Zxids are comparable only if they are read together, and opening the session was a write.
+        probes.AddRange(Unlisted(probes, servers, configuration, options.Timeout));
+        if (probes.Count > servers.Length || (!hadSession && servers.Any(IsServingMember)))
+        {
+            EnsembleServer[] first = servers;
+            servers = await Task.WhenAll(probes.Select((probe, i) => i < first.Length && first[i].Role == ServerRole.Unreachable
+                ? Task.FromResult(first[i])
+                : probe.GetStatusAsync(cancellationToken)));
+        }
+
+        EnsembleServer? leader = new EnsembleStatus { Servers = servers }.Leader;
+        EnsembleServer[] complete = await Task.WhenAll(servers.Select(async (server, i) => server with
+        {
+            Id = probes[i].Id,
+            Lag = StatusReplies.Lag(server, leader),
+            Metrics = options.IncludeMetrics && server.Problem is null
+                ? StatusReplies.ParseMetrics(await probes[i].AskAsync("mntr", cancellationToken))
+                : server.Metrics,
+        }));
+        return new()
+        {
+            Servers = [.. complete.OrderBy(static server => server.Id ?? long.MaxValue).ThenBy(static server => server.Address, StringComparer.Ordinal)],
+            Configuration = configuration,
+        };
+    }
+
+    private static bool IsServingMember(EnsembleServer server) => server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
+
+    private async Task ReadConfigurationAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(timeout);
+        try
+        {
+            _configuration = await client.GetConfigAsync(deadline.Token);
+        }
+        catch (Exception e) when (e is CoordinationException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        {
+            // The servers of the connection string are still reported.
+        }
+    }
+
+    /// <summary>Probes for the members that the connection string lacks.</summary>
+    private ServerProbe[] Unlisted(List<ServerProbe> listed, EnsembleServer[] answers, QuorumConfiguration? configuration, TimeSpan timeout)
+    {
+        if (configuration is null || tls is not null)
+            return [];
+
+        // Behind address translation, as with a container's published ports, unidentified addresses stand for the remaining members.
+        QuorumMember[] missing = [.. configuration.Members.Where(member => !listed.Exists(probe => probe.Id == member.Id))];
+        if (listed.Where((probe, i) => probe.Id is null && answers[i].Role != ServerRole.Standalone).Count() >= missing.Length)
+            return [];
+
+        return [.. missing.Where(static member => MemberMatcher.ClientAddressOf(member) is not null)
+            .Select(member => new ServerProbe(MemberMatcher.ClientAddressOf(member)!.Value, tls: null, timeout) { Id = member.Id })];
+    }
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>Parses the replies to <c>srvr</c>, <c>mntr</c> and <c>conf</c>, and compares the servers' zxids.</summary>
+internal static class StatusReplies
+{
+    /// <summary>Adds the reply to <c>srvr</c> to what is known about a server.</summary>
+    public static EnsembleServer ParseStatus(EnsembleServer server, string reply)
+    {
+        if (reply.Contains("not currently serving requests", StringComparison.Ordinal))
+            return server with { Role = ServerRole.NotServing, Problem = "The server is starting or has no leader." };
+
+        Dictionary<string, string> lines = Pairs(reply, ':');
+        ServerRole? role = lines.GetValueOrDefault("Mode") switch
+        {
+            "leader" => ServerRole.Leader,
+            "follower" => ServerRole.Follower,
+            "observer" => ServerRole.Observer,
+            "standalone" => ServerRole.Standalone,
+            "read-only" => ServerRole.ReadOnly,
+            _ => null,
+        };
+        if (role is null)
+            return server with { Problem = "The reply is not the status of a ZooKeeper server. Check that this is a client port." };
+
+        string[] latency = lines.GetValueOrDefault("Latency min/avg/max", "").Split('/');
+        return server with
+        {
+            Role = role.Value,
+            Zxid = lines.GetValueOrDefault("Zxid") is ['0', 'x', .. var digits]
+                && long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long zxid) ? new Zxid(zxid) : null,
+            AverageLatency = latency.Length == 3 ? Milliseconds(latency[1]) : null,
+            MaxLatency = latency.Length == 3 ? Milliseconds(latency[2]) : null,
+            Connections = Number(lines.GetValueOrDefault("Connections")),
+            OutstandingRequests = Number(lines.GetValueOrDefault("Outstanding")),
+            PacketsReceived = Number(lines.GetValueOrDefault("Received")),
+            ZnodeCount = Number(lines.GetValueOrDefault("Node count")),
+            Version = lines.GetValueOrDefault("Zookeeper version")?.Split(',')[0],
+        };
+    }
+
+    /// <summary>The metrics in a reply to <c>mntr</c>. A refusal contains none.</summary>
+    public static Dictionary<string, string> ParseMetrics(string reply) => Pairs(reply, '\t');
+
+    /// <summary>The member ID in a reply to <c>conf</c>. A refusal contains none.</summary>
+    public static long? ParseId(string reply) => Number(Pairs(reply, '=').GetValueOrDefault("serverId"));
+
+    /// <summary>How many transactions a server is behind the leader, or null if they cannot be compared.</summary>
+    public static long? Lag(EnsembleServer server, EnsembleServer? leader)
+    {
+        if (leader?.Zxid is not { } ahead || server.Zxid is not { } own || own.Epoch > ahead.Epoch)
+            return null;
+        if (server.Role is not (ServerRole.Follower or ServerRole.Observer) && !ReferenceEquals(server, leader))
+            return null;
+
+        // A learner serves only after it has received all earlier epochs, but it reports its old zxid until the first write of the new one.
+        return own.Epoch < ahead.Epoch ? ahead.Counter : Math.Max(0, ahead.Value - own.Value);
+    }
+
+    private static Dictionary<string, string> Pairs(string reply, char separator)
+    {
+        var pairs = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (string line in reply.Split('\n'))
+        {
+            if (line.Split(separator, 2, StringSplitOptions.TrimEntries) is [var key, var value])
+                pairs[key] = value;
+        }
+
+        return pairs;
+    }
+
+    private static long? Number(string? text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long n) ? n : null;
+
+    // Apache ZooKeeper formats the average with the decimal separator of the JVM's locale.
+    private static TimeSpan? Milliseconds(string text) =>
+        double.TryParse(text.Replace(',', '.'), NumberStyles.Float, CultureInfo.InvariantCulture, out double value) && value is >= 0 and < 1e12
+            ? TimeSpan.FromTicks((long)Math.Round(value * TimeSpan.TicksPerMillisecond))
+            : null;
+}
