@@ -2,5 +2,9 @@ namespace Coordination.Cli;
 
 internal static class Program
 {
-    private static int Main() => 2;
+    private static async Task<int> Main(string[] args)
+    {
+        using var terminal = new ProcessTerminal();
+        return await Tool.RunAsync(args, terminal, CancellationToken.None);
+    }
 }

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using Coordination.Cli.Backups;
+using Coordination.Cli.Contexts;
+using Coordination.Cli.Ensembles;
+using Coordination.Cli.Recipes;
+using Coordination.Cli.Servers;
+using Coordination.Cli.Settings;
+using Coordination.Cli.Shell;
+using Coordination.Cli.Ui;
+using Coordination.Cli.Znodes;
+
+namespace Coordination.Cli;
+
+/// <summary>All commands and the global options. The parser's symbols are not thread-safe, so each run has its own tree.</summary>
+internal sealed class CommandTree
+{
+    private readonly Option<bool> _json = Flag("--json", "Write the result, and any error, as JSON.", recursive: true);
+    private readonly Option<bool> _version = Flag("--version", "Show the version.", recursive: false);
+
+    public CommandTree()
+    {
+        Command[] commands =
+        [
+            .. ServerCommands.All(), .. ZnodeCommands.All(), .. ShellCommands.All(), .. SettingCommands.All(), .. RecipeCommands.All(),
+            .. EnsembleCommands.All(), .. BackupCommands.All(), .. UiCommands.All(), .. ContextCommands.All(),
+        ];
+        foreach (Command command in commands)
+            Root.Add(command);
+        foreach (Option option in Connection.All)
+            Root.Add(option);
+        Root.Add(_json);
+        Root.Add(_version);
+
+        // The default aliases include /h and /?, which are valid znode paths.
+        Root.Add(new HelpOption("--help", "-h") { Description = "Show help and examples." });
+    }
+
+    /// <summary>The root. A <see cref="RootCommand"/> would take its name from the assembly.</summary>
+    public Command Root { get; } = new("coordination", "Run, inspect and back up Coordination and Apache ZooKeeper servers.");
+
+    /// <summary>The options that choose the connection.</summary>
+    public ConnectionOptions Connection { get; } = new();
+
+    /// <summary>Parses the arguments. Everything after <c>--</c> is a value, and a value that starts with <c>@</c> stays a value.</summary>
+    public (ParseResult Parsed, string[] Definitions) Parse(IReadOnlyList<string> arguments)
+    {
+        var literal = new ParserConfiguration { ResponseFileTokenReplacer = null };
+        ParseResult parsed = Root.Parse(arguments is ["help", ..] ? [.. arguments.Skip(1), "--help"] : arguments, literal);
+        return parsed.CommandResult.Command is CliCommand { AcceptsDefinitions: true } && arguments.Any(IsDefinition)
+            ? (Root.Parse([.. arguments.Where(static argument => !IsDefinition(argument))], literal), [.. arguments.Where(IsDefinition)])
+            : (parsed, []);
+    }
+
+    public bool AsksForJson(ParseResult parsed) => parsed.GetResult(_json) is { Implicit: false };
+
+    public bool AsksForVersion(ParseResult parsed) => parsed.CommandResult.Command == Root && parsed.GetResult(_version) is { Implicit: false };
+
+    /// <summary>Returns the command to run, or throws if the command line is invalid.</summary>
+    public CliCommand Validate(ParseResult parsed, bool inShell)
+    {
+        Command command = parsed.CommandResult.Command;
+        string name = Help.FullName(command);
+        string? problem = UnknownOption(parsed) is { } option
+            ? $"Unknown option {option}. Put '--' before a value that starts with '-'."
+            : command is not CliCommand && parsed.UnmatchedTokens is [var first, ..] ? $"Unknown command '{first}'."
+            : parsed.Errors.Count > 0 ? string.Join(' ', parsed.Errors.Select(static error => error.Message).Distinct())
+            : null;
+        if (problem is not null || command is not CliCommand found)
+            throw CliException.Usage($"{problem ?? "A command is required."} Run '{name} --help' for usage.");
+
+        if ((inShell || !found.UsesConnection) && Connection.All.FirstOrDefault(o => parsed.GetResult(o) is { Implicit: false }) is { } given)
+        {
+            throw CliException.Usage(inShell
+                ? $"{given.Name} cannot be used in the shell. Pass it to 'coordination shell'."
+                : $"'{name}' does not connect to a server, so it does not accept {given.Name}.");
+        }
+
+        return found;
+    }
+
+    private static Option<bool> Flag(string name, string description, bool recursive) =>
+        new(name) { Description = description, Recursive = recursive, Arity = ArgumentArity.Zero };
+
+    private static bool IsDefinition(string argument) => argument.StartsWith("-D", StringComparison.Ordinal);
+
+    // The parser accepts a mistyped option as a value. Only the name is returned, because a secret may follow it.
+    private static string? UnknownOption(ParseResult parsed)
+    {
+        var literal = new HashSet<Token>(parsed.Tokens.SkipWhile(static t => t.Type != TokenType.DoubleDash), ReferenceEqualityComparer.Instance);
+        return parsed.CommandResult.Children.OfType<ArgumentResult>()
+            .SelectMany(static argument => argument.Tokens)
+            .Where(token => !literal.Contains(token))
+            .Select(static token => token.Value)
+            .Concat(parsed.UnmatchedTokens.Where(value => !literal.Any(token => token.Value == value)))
+            .FirstOrDefault(static value => value is ['-', _, ..] && !double.TryParse(value, CultureInfo.InvariantCulture, out _))
+            ?.Split('=')[0];
+    }
+}

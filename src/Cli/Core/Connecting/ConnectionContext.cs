@@ -1,0 +1,89 @@
+namespace Coordination.Cli;
+
+/// <summary>The settings of a connection, from a context file, the environment or the command line. Null means not set.</summary>
+internal sealed record ConnectionContext
+{
+    /// <summary>The connection string.</summary>
+    public string? Server { get; init; }
+
+    /// <summary>The AdminServer URLs, separated by commas, such as <c>https://zk1:8080,https://zk2:8080</c>.</summary>
+    public string? Admin { get; init; }
+
+    /// <summary>Whether to use TLS. The default is true if a certificate file is set.</summary>
+    public bool? Tls { get; init; }
+
+    /// <summary>The PEM file of the authorities to trust. In a context file, paths are relative to that file.</summary>
+    public string? TlsCa { get; init; }
+
+    public string? TlsCert { get; init; }
+
+    public string? TlsKey { get; init; }
+
+    public string? TlsKeyPassword { get; init; }
+
+    public string? TlsKeyPasswordFile { get; init; }
+
+    public string? TlsServerName { get; init; }
+
+    /// <summary><c>digest</c> (the default), <c>sasl</c> or <c>kerberos</c>.</summary>
+    public string? Auth { get; init; }
+
+    public string? User { get; init; }
+
+    public string? Password { get; init; }
+
+    public string? PasswordFile { get; init; }
+
+    /// <summary>The servers' Kerberos principal without the realm: <c>service</c> or <c>service/host</c>.</summary>
+    public string? KerberosService { get; init; }
+
+    /// <summary>How long to wait for a connection, such as <c>5s</c>.</summary>
+    public string? ConnectTimeout { get; init; }
+
+    /// <summary>The servers' <c>jute.maxbuffer</c>, if it was raised.</summary>
+    public int? MaxRequestSize { get; init; }
+
+    /// <summary>Fills what is not set from <paramref name="other"/>. A password is not taken from settings for another user.</summary>
+    public ConnectionContext Over(ConnectionContext other)
+    {
+        ConnectionContext password = (Password ?? PasswordFile) is not null || (User ?? other.User) != (other.User ?? User) ? this : other;
+        ConnectionContext keyPassword = (TlsKeyPassword ?? TlsKeyPasswordFile) is not null ? this : other;
+        return new()
+        {
+            Server = Server ?? other.Server,
+            Admin = Admin ?? other.Admin,
+            Tls = Tls ?? other.Tls,
+            TlsCa = TlsCa ?? other.TlsCa,
+            TlsCert = TlsCert ?? other.TlsCert,
+            TlsKey = TlsCert is null ? TlsKey ?? other.TlsKey : TlsKey,
+            TlsKeyPassword = keyPassword.TlsKeyPassword,
+            TlsKeyPasswordFile = keyPassword.TlsKeyPasswordFile,
+            TlsServerName = TlsServerName ?? other.TlsServerName,
+            Auth = Auth ?? other.Auth,
+            User = User ?? other.User,
+            Password = password.Password,
+            PasswordFile = password.PasswordFile,
+            KerberosService = KerberosService ?? other.KerberosService,
+            ConnectTimeout = ConnectTimeout ?? other.ConnectTimeout,
+            MaxRequestSize = MaxRequestSize ?? other.MaxRequestSize,
+        };
+    }
+
+    /// <summary>Converts every file path.</summary>
+    public ConnectionContext WithFiles(Func<string, string> resolve)
+    {
+        return this with
+        {
+            TlsCa = Resolve(TlsCa),
+            TlsCert = Resolve(TlsCert),
+            TlsKey = Resolve(TlsKey),
+            TlsKeyPasswordFile = Resolve(TlsKeyPasswordFile),
+            PasswordFile = Resolve(PasswordFile),
+        };
+
+        string? Resolve(string? file) => string.IsNullOrWhiteSpace(file) ? null : file == "-" ? file : resolve(file);
+    }
+
+    /// <summary>Returns only the server, so that no secret reaches a message.</summary>
+    public override string ToString() => Server ?? "";
+}

@@ -1,0 +1,44 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Coordination.Cli;
+
+/// <summary>Reads and writes a <see cref="ConnectionContext"/> as a JSON file, which <c>--context PATH</c> can name.</summary>
+internal static class ContextFile
+{
+    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    {
+        WriteIndented = true,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        ReadCommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+    };
+
+    /// <summary>Reads a context and makes its file paths absolute.</summary>
+    public static async Task<ConnectionContext> ReadAsync(Terminal terminal, string path, CancellationToken cancellationToken)
+    {
+        string text = InputFile.Decode(await InputFile.ReadAsync(terminal, path, 1 << 20, cancellationToken), path);
+        using JsonDocument document = InputFile.ParseJson(text, path);
+        if (document.RootElement.ValueKind != JsonValueKind.Object)
+            throw CliException.Usage($"{path} is not a context file. It must contain a JSON object.");
+        try
+        {
+            string directory = Path.GetDirectoryName(terminal.ResolveFile(path))!;
+            return document.Deserialize<ConnectionContext>(Options)!
+                .WithFiles(file => terminal.ResolveFile(file.StartsWith('~') ? file : Path.Combine(directory, file)));
+        }
+        catch (JsonException e)
+        {
+            throw CliException.Usage($"{path} is not a valid context file: the setting '{e.Path?.TrimStart('$', '.')}' is unknown or has the wrong type.", e);
+        }
+    }
+
+    /// <summary>Returns the content of a context file.</summary>
+    public static string Format(ConnectionContext context) => JsonSerializer.Serialize(context, Options) + "\n";
+
+    /// <summary>Writes or replaces a context file that only its owner can read.</summary>
+    public static void Write(string path, ConnectionContext context) => PrivateFile.Write(path, Format(context));
+}

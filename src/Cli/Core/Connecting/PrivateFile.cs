@@ -1,0 +1,33 @@
+using System.Text;
+
+namespace Coordination.Cli;
+
+/// <summary>Writes files that may contain secrets. On Unix they have mode 0600 from the moment that they exist.</summary>
+internal static class PrivateFile
+{
+    /// <summary>Creates or replaces the file in one step, and creates its directory if necessary.</summary>
+    public static void Write(string path, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        string temporary = $"{path}.{Guid.NewGuid():N}.tmp";
+        try
+        {
+            using (FileStream stream = Create(temporary))
+                stream.Write(Encoding.UTF8.GetBytes(text));
+            File.Move(temporary, path, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+    }
+
+    /// <summary>Creates a file that does not exist yet.</summary>
+    public static FileStream Create(string path)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        return new(path, options);
+    }
+}

@@ -1,0 +1,83 @@
+using System.CommandLine;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli;
+
+/// <summary>One run of a command: its arguments, streams, environment and connection. Commands never use <see cref="Console"/>.</summary>
+internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output output, Connection connection)
+{
+    public ParseResult Parsed => parsed;
+
+    /// <summary>The raw streams, the environment variables and the working directory.</summary>
+    public Terminal Terminal => terminal;
+
+    /// <summary>Writes results, tables, JSON, notes and progress.</summary>
+    public Output Output => output;
+
+    /// <summary>The client options and the AdminServer. Nothing connects until you ask for it.</summary>
+    public Connection Connection => connection;
+
+    /// <summary>Whether <c>--json</c> was given.</summary>
+    public bool Json => output.IsJson;
+
+    /// <summary>The <c>-Dname=value</c> arguments, if the command has <see cref="CliCommand.AcceptsDefinitions"/>.</summary>
+    public IReadOnlyList<string> Definitions { get; init; } = [];
+
+    /// <summary>The znode that relative paths start from. It is the root outside the shell.</summary>
+    public ZnodePath CurrentPath { get; set; }
+
+    /// <summary>Whether the command runs in the shell, whose session outlives it.</summary>
+    public bool InShell { get; init; }
+
+    /// <summary>Returns an option's value, or its default.</summary>
+    public T? Get<T>(Option<T> option) => parsed.GetValue(option);
+
+    /// <summary>Returns an argument's value, or its default. An array argument receives everything after <c>--</c> unchanged.</summary>
+    public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
+
+    /// <summary>Returns the connected client. The tool disposes it after the command.</summary>
+    public Task<CoordinationClient> ConnectAsync(CancellationToken cancellationToken) => connection.ConnectAsync(null, cancellationToken);
+
+    /// <summary>Converts a path as a user typed it: it may be relative, contain <c>..</c> or end with a slash.</summary>
+    public ZnodePath ResolvePath(string text)
+    {
+        if (text.Length == 0)
+            throw CliException.Usage("The path is empty. Write / for the root.");
+
+        List<string> names = text[0] == '/' ? [] : [.. CurrentPath.Value.Split('/', StringSplitOptions.RemoveEmptyEntries)];
+        foreach (string name in text.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (name is not ("." or ".."))
+                names.Add(name);
+            else if (name == ".." && names.Count > 0)
+                names.RemoveAt(names.Count - 1);
+        }
+
+        string path = "/" + string.Join('/', names);
+        return ZnodePath.Violation(path) is { } reason ? throw CliException.Usage($"'{path}' is not a valid znode path: {reason}.") : new(path);
+    }
+
+    /// <summary>Returns the absolute path of a file that the user named.</summary>
+    public string ResolveFile(string file) => terminal.ResolveFile(file);
+
+    /// <summary>Reads a text file in any common encoding, without its byte-order mark. <c>-</c> is standard input.</summary>
+    public async Task<string> ReadTextAsync(string file, CancellationToken cancellationToken) =>
+        InputFile.Decode(await InputFile.ReadAsync(terminal, file, InputFile.DefaultLimit, cancellationToken), file);
+
+    /// <summary>Returns if the user agrees or passed <c>--yes</c>, and throws with <see cref="ExitCodes.Declined"/> otherwise.</summary>
+    /// <param name="question">What will happen, as a question: <c>Delete 12 znodes under /app?</c></param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    public async Task ConfirmAsync(string question, CancellationToken cancellationToken)
+    {
+        if (parsed.CommandResult.Command is CliCommand { Yes: { } yes } && Get(yes))
+            return;
+        if (!terminal.IsInputTerminal)
+            throw new CliException(ExitCodes.Declined, $"{question} Standard input is not a terminal, so pass --yes to confirm. Nothing was changed.");
+
+        output.Prompt($"{question} [y/N] ");
+        string? answer = await terminal.ReadLineAsync(hidden: false, cancellationToken);
+        if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
+            throw new CliException(ExitCodes.Declined, "Declined. Nothing was changed.");
+    }
+}

@@ -1,0 +1,93 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+
+namespace Coordination.Cli;
+
+/// <summary>Reads the files that users name, in the encodings that editors and shells save.</summary>
+internal static class InputFile
+{
+    public const int DefaultLimit = 512 * 1024 * 1024;
+
+    private static readonly JsonDocumentOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
+    /// <summary>Reads a file, or standard input for <c>-</c>, and refuses more than <paramref name="limit"/> bytes.</summary>
+    public static async Task<byte[]> ReadAsync(Terminal terminal, string file, int limit, CancellationToken cancellationToken)
+    {
+        if (file == "-")
+            return await ReadAsync(terminal.Input, "Standard input", limit, cancellationToken);
+
+        string path = terminal.ResolveFile(file);
+        try
+        {
+            await using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            if (stream.CanSeek && stream.Length > limit)
+                throw TooLarge(file, limit);
+            return await ReadAsync(stream, file, limit, cancellationToken);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw CliException.Usage(
+                Directory.Exists(path) ? $"{path} is a directory, not a file."
+                : e is FileNotFoundException or DirectoryNotFoundException ? $"The file {path} does not exist."
+                : $"Cannot read {path}: {e.Message}",
+                e);
+        }
+    }
+
+    /// <summary>Decodes UTF-8, UTF-16 or UTF-32, with or without a byte-order mark, and anything else as Windows-1252.</summary>
+    /// <param name="bytes">The content of the file.</param>
+    /// <param name="name">The file's name, for messages.</param>
+    public static string Decode(ReadOnlySpan<byte> bytes, string name)
+    {
+        Encoding encoding = bytes switch
+        {
+            [0xff, 0xfe, 0, 0, ..] or [not 0, 0, 0, 0, ..] => new UTF32Encoding(bigEndian: false, false, throwOnInvalidCharacters: true),
+            [0, 0, 0xfe, 0xff, ..] or [0, 0, 0, not 0, ..] => new UTF32Encoding(bigEndian: true, false, throwOnInvalidCharacters: true),
+            [0xff, 0xfe, ..] or [not 0, 0, ..] => new UnicodeEncoding(bigEndian: false, false, throwOnInvalidBytes: true),
+            [0xfe, 0xff, ..] or [0, not 0, ..] => new UnicodeEncoding(bigEndian: true, false, throwOnInvalidBytes: true),
+            _ when bytes is [0xef, 0xbb, 0xbf, ..] || Utf8.IsValid(bytes) => new UTF8Encoding(false, throwOnInvalidBytes: true),
+            _ => CodePagesEncodingProvider.Instance.GetEncoding(1252)!,
+        };
+        try
+        {
+            string text = encoding.GetString(bytes).TrimStart('\ufeff');
+            return text.Contains('\0') ? throw CliException.Usage($"{name} is not a text file: it contains zero bytes.") : text;
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw CliException.Usage($"{name} is not valid {encoding.WebName} text. It may be truncated or binary. Save it as UTF-8.", e);
+        }
+    }
+
+    /// <summary>Parses JSON that may have comments and trailing commas. An error names the line, and never quotes the content.</summary>
+    public static JsonDocument ParseJson(string text, string name)
+    {
+        try
+        {
+            return string.IsNullOrWhiteSpace(text) ? throw CliException.Usage($"{name} is empty.") : JsonDocument.Parse(text, Lenient);
+        }
+        catch (JsonException e)
+        {
+            throw CliException.Usage($"{name} is not valid JSON: see line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}.", e);
+        }
+    }
+
+    private static async Task<byte[]> ReadAsync(Stream stream, string name, int limit, CancellationToken cancellationToken)
+    {
+        using var content = new MemoryStream();
+        byte[] buffer = new byte[64 * 1024];
+
+        // A read of standard input ignores the token.
+        while (await stream.ReadAsync(buffer, cancellationToken).AsTask().WaitAsync(cancellationToken) is > 0 and var count)
+        {
+            if (content.Length + count > limit)
+                throw TooLarge(name, limit);
+            content.Write(buffer, 0, count);
+        }
+
+        return content.ToArray();
+    }
+
+    private static CliException TooLarge(string name, int limit) => CliException.Usage($"{name} is larger than the limit of {limit:N0} bytes.");
+}

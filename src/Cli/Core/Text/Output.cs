@@ -1,0 +1,181 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Spectre.Console;
+using Spectre.Console.Rendering;
+
+namespace Coordination.Cli;
+
+/// <summary>
+/// Writes results to standard output and everything else to standard error. Every method except <see cref="Bytes"/> escapes control
+/// characters and ignores markup, so pass stored text as it is. All methods are thread-safe and write immediately.
+/// </summary>
+internal sealed class Output(Terminal terminal, bool isJson)
+{
+    private static readonly JsonSerializerOptions OneLine = new(JsonSerializerDefaults.Web)
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    private static readonly JsonSerializerOptions Indented = new(OneLine) { WriteIndented = true };
+
+    private readonly Lock _gate = new();
+    private int _statusWidth;
+
+    public bool IsJson => isJson;
+
+    /// <summary>Writes one line of the result.</summary>
+    public void Line(string text = "") => Write(SafeText.Line(text) + Environment.NewLine);
+
+    /// <summary>Writes many lines in few system calls.</summary>
+    public void Lines(IEnumerable<string> lines)
+    {
+        foreach (string[] chunk in lines.Chunk(512))
+            Write(string.Join(Environment.NewLine, chunk.Select(SafeText.Line)) + Environment.NewLine);
+    }
+
+    /// <summary>Writes the object with <c>--json</c>, and the lines otherwise.</summary>
+    public void Result(object json, params IEnumerable<string> lines)
+    {
+        if (isJson)
+            Json(json);
+        else
+            Lines(lines);
+    }
+
+    /// <summary>Writes a JSON document with camel-case names. Anonymous types and records work.</summary>
+    public void Json(object? value) => Write(Serialize(value, Indented));
+
+    /// <summary>Writes JSON on one line, for a command that streams events.</summary>
+    public void JsonLine(object? value) => Write(Serialize(value, OneLine));
+
+    /// <summary>Writes a stored value alone: the exact bytes into a pipe or file, and safe text with a final line break on a terminal.</summary>
+    public void Value(ReadOnlySpan<byte> value)
+    {
+        if (!terminal.IsOutputTerminal)
+        {
+            Bytes(value);
+        }
+        else if (SafeText.AsText(value) is { } text)
+        {
+            Write(SafeText.Block(text) + (text is "" or [.., '\n'] ? "" : Environment.NewLine));
+        }
+        else
+        {
+            Lines(value.ToArray().Chunk(16).Select(static (row, index) => $"{index * 16:x8}  {string.Join(' ', row.Select(b => $"{b:x2}")),-47}  "
+                + string.Concat(row.Select(static b => b is >= 32 and < 127 ? (char)b : '.'))));
+        }
+    }
+
+    /// <summary>Writes a table. In a pipe, each row is one line of padded columns, however long.</summary>
+    public void Table(IReadOnlyList<string> headers, IEnumerable<IReadOnlyList<string?>> rows)
+    {
+        List<string[]> cells = [.. rows.Select(static row => row.Select(static cell => SafeText.Line(cell ?? "")).ToArray())];
+        if (terminal.IsOutputTerminal && cells.Count <= 1000)
+        {
+            var table = new Table { Border = TableBorder.Rounded };
+            foreach (string header in headers)
+                table.AddColumn(new TableColumn(new Text(header, new Style(decoration: Decoration.Bold))));
+            foreach (string[] row in cells)
+                table.AddRow(row.Select(static IRenderable (cell) => new Text(cell)));
+            Render(table);
+            return;
+        }
+
+        cells.Insert(0, [.. headers]);
+        int[] widths = [.. headers.Select((_, i) => Math.Min(60, cells.Max(row => i < row.Length ? row[i].GetCellWidth() : 0)))];
+        Lines(cells.Select(row =>
+            string.Join("  ", row.Select((cell, i) => cell + new string(' ', Math.Max(0, widths[i] - cell.GetCellWidth())))).TrimEnd()));
+    }
+
+    /// <summary>Renders a Spectre widget. Put stored text into it only as <c>new Text(SafeText.Line(text))</c>.</summary>
+    public void Render(IRenderable widget)
+    {
+        using var text = new StringWriter();
+        bool styled = terminal.IsOutputTerminal && terminal.Variable("NO_COLOR") is null && terminal.Variable("TERM") is not (null or "dumb");
+        IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings
+        {
+            Ansi = styled ? AnsiSupport.Yes : AnsiSupport.No,
+            ColorSystem = styled ? ColorSystemSupport.Standard : ColorSystemSupport.NoColors,
+            Interactive = InteractionSupport.No,
+            Out = new AnsiConsoleOutput(text),
+            Enrichment = new() { UseDefaultEnrichers = false },
+        });
+        console.Profile.Width = terminal.IsOutputTerminal ? terminal.Width : 4096;
+        console.Profile.Capabilities.Unicode = true;
+        console.Write(widget);
+        Write(text.ToString());
+    }
+
+    /// <summary>Writes bytes unchanged. Throws with <see cref="ExitCodes.OutputClosed"/> if the reader has closed the pipe.</summary>
+    public void Bytes(ReadOnlySpan<byte> bytes)
+    {
+        lock (_gate)
+        {
+            if (terminal.IsOutputClosed)
+                throw new CliException(ExitCodes.OutputClosed, "Standard output is closed.");
+            if (terminal.IsOutputTerminal)
+                Status("");
+            terminal.Output.Write(bytes);
+            terminal.Output.Flush();
+        }
+    }
+
+    /// <summary>Writes a remark that is not part of the result to standard error.</summary>
+    public void Note(string message) => WriteError(isJson ? Serialize(new { Note = message }, OneLine) : SafeText.Line(message) + Environment.NewLine);
+
+    /// <summary>Writes a warning to standard error.</summary>
+    public void Warning(string message) =>
+        WriteError(isJson ? Serialize(new { Warning = message }, OneLine) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
+
+    /// <summary>Writes an error to standard error. Commands usually throw <see cref="CliException"/> instead.</summary>
+    public void Error(int exitCode, string message) => WriteError(
+        isJson ? Serialize(new { Error = message, ExitCode = exitCode }, OneLine) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
+
+    /// <summary>Writes a question to standard error, without a line break.</summary>
+    public void Prompt(string question) => WriteError(SafeText.Block(question));
+
+    /// <summary>Shows progress until the result is disposed, if standard error is a terminal and the work takes a noticeable time.</summary>
+    /// <param name="activity">What is happening, such as <c>Deleting</c>.</param>
+    /// <param name="total">The final count, if it is known.</param>
+    /// <param name="inBytes">Whether the counts are bytes.</param>
+    public ProgressLine Progress(string activity, long? total = null, bool inBytes = false) =>
+        new(terminal.IsErrorTerminal ? Status : null, SafeText.Line(activity), inBytes) { Total = total };
+
+    private static string Serialize(object? value, JsonSerializerOptions options)
+    {
+        // The encoder escapes control characters, but not those that reorder text.
+        string json = JsonSerializer.Serialize(value, options);
+        if (json.AsSpan().ContainsAnyInRange('\u2028', '\u2069'))
+            json = string.Concat(json.Select(static c => c > '\xff' && SafeText.IsUnsafe(c) ? $@"\u{(int)c:x4}" : c.ToString()));
+        return json + Environment.NewLine;
+    }
+
+    private void Write(string text) => Bytes(Encoding.UTF8.GetBytes(text));
+
+    private void WriteError(string text)
+    {
+        lock (_gate)
+        {
+            Status("");
+            terminal.Error.Write(Encoding.UTF8.GetBytes(text));
+            terminal.Error.Flush();
+        }
+    }
+
+    private void Status(string text)
+    {
+        lock (_gate)
+        {
+            if (text.Length == 0 && _statusWidth == 0)
+                return;
+
+            // A line that wraps could not be erased with a carriage return.
+            string line = text[..Math.Min(text.Length, terminal.Width - 1)];
+            terminal.Error.Write(Encoding.UTF8.GetBytes($"\r{line.PadRight(_statusWidth)}\r"));
+            _statusWidth = line.GetCellWidth();
+        }
+    }
+}

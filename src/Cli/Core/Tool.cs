@@ -1,0 +1,56 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+
+namespace Coordination.Cli;
+
+/// <summary>Parses a command line, runs its command, and turns a failure into a message and an exit code.</summary>
+internal static class Tool
+{
+    /// <summary>Runs one command line.</summary>
+    public static Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, CancellationToken cancellationToken) =>
+        RunAsync(new(), arguments, terminal, shell: null, cancellationToken);
+
+    /// <summary>Runs one command line. In a shell, the command uses the shell's connection and current path.</summary>
+    public static async Task<int> RunAsync(
+        CommandTree tree, IReadOnlyList<string> arguments, Terminal terminal, Invocation? shell, CancellationToken cancellationToken)
+    {
+        (ParseResult parsed, string[] definitions) = tree.Parse(arguments);
+        var output = new Output(terminal, tree.AsksForJson(parsed) || shell is { Json: true });
+        using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            if (parsed.Action is HelpAction || arguments.Count == 0)
+                return Help.Show(tree, parsed, output);
+            if (tree.AsksForVersion(parsed))
+                return Help.ShowVersion(output);
+
+            CliCommand command = tree.Validate(parsed, inShell: shell is not null);
+            using IDisposable? signals = command.HandlesSignals ? null : terminal.OnInterrupt(interrupted);
+            await using Connection? own = shell is null ? new(tree.Connection.Read(parsed, terminal), terminal, output) : null;
+            var call = new Invocation(parsed, terminal, output, own ?? shell!.Connection)
+            {
+                Definitions = definitions,
+                CurrentPath = shell?.CurrentPath ?? "/",
+                InShell = shell is not null,
+            };
+            return await command.RunAsync(call, interrupted.Token);
+        }
+        catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
+        {
+            return ExitCodes.Interrupted;
+        }
+        catch (Exception e)
+        {
+            return Report(e, output);
+        }
+    }
+
+    /// <summary>Writes an exception's message to standard error and returns its exit code.</summary>
+    public static int Report(Exception exception, Output output)
+    {
+        int code = CliException.CodeOf(exception);
+        if (code != ExitCodes.OutputClosed)
+            output.Error(code, code == ExitCodes.Unexpected && exception is not CliException ? exception.ToString() : exception.Message);
+        return code;
+    }
+}

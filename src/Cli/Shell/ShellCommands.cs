@@ -1,0 +1,10 @@
+using System.CommandLine;
+
+namespace Coordination.Cli.Shell;
+
+/// <summary>The commands of this area.</summary>
+internal static class ShellCommands
+{
+    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
+    public static IEnumerable<Command> All() => [];
+}

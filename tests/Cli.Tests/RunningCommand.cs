@@ -1,0 +1,95 @@
+using System.Diagnostics;
+using System.Text;
+
+namespace Coordination.Cli.Tests;
+
+/// <summary>A command that runs in process.</summary>
+internal sealed class RunningCommand : IAsyncDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    private readonly Capture _output = new();
+    private readonly Capture _error = new();
+    private readonly CancellationTokenSource _interrupt = new();
+    private readonly Task<int> _run;
+
+    public RunningCommand(string[] arguments, byte[] input, IReadOnlyDictionary<string, string> variables, string directory, bool isTerminal)
+    {
+        var terminal = new Terminal
+        {
+            Input = new MemoryStream(input),
+            Output = _output,
+            Error = _error,
+            Variables = variables,
+            WorkingDirectory = directory,
+            IsInputTerminal = isTerminal,
+            IsOutputTerminal = isTerminal,
+            IsErrorTerminal = isTerminal,
+        };
+        _run = Task.Run(() => Tool.RunAsync(arguments, terminal, _interrupt.Token));
+    }
+
+    /// <summary>The standard output so far.</summary>
+    public string Output => _output.Text;
+
+    /// <summary>The standard error so far.</summary>
+    public string Error => _error.Text;
+
+    /// <summary>Waits until standard output or standard error contains the text.</summary>
+    public async Task WaitForAsync(string text)
+    {
+        var waited = Stopwatch.StartNew();
+        while (true)
+        {
+            bool ended = _run.IsCompleted;
+            if (Output.Contains(text, StringComparison.Ordinal) || Error.Contains(text, StringComparison.Ordinal))
+                return;
+            Assert.False(ended || waited.Elapsed > Limit, $"The command did not write '{text}'.\n{Error}\n{Output}");
+            await Task.Delay(10);
+        }
+    }
+
+    /// <summary>Waits for the command to end.</summary>
+    public async Task<CommandResult> WaitAsync() => new(await _run.WaitAsync(Limit), _output.Bytes, Error);
+
+    /// <summary>Cancels the command as Ctrl+C does, and waits for it to end.</summary>
+    public async Task<CommandResult> InterruptAsync()
+    {
+        if (!_run.IsCompleted)
+            await _interrupt.CancelAsync();
+        return await WaitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await InterruptAsync();
+        _interrupt.Dispose();
+        await _output.DisposeAsync();
+        await _error.DisposeAsync();
+    }
+
+    // In a derived class, MemoryStream sends every other write method to these two.
+    private sealed class Capture : MemoryStream
+    {
+        private readonly Lock _gate = new();
+
+        public byte[] Bytes
+        {
+            get
+            {
+                lock (_gate)
+                    return ToArray();
+            }
+        }
+
+        public string Text => Encoding.UTF8.GetString(Bytes).Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
+
+        public override void Write(byte[] buffer, int offset, int count)
+        {
+            lock (_gate)
+                base.Write(buffer, offset, count);
+        }
+
+        public override void WriteByte(byte value) => Write([value], 0, 1);
+    }
+}
