@@ -10,12 +10,16 @@ namespace Coordination.Recipes;
 /// <param name="warn">Receives a description of data that is ignored or damaged, once per write.</param>
 internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout layout, Action<string> warn)
 {
+    /// <summary>The name starts with the key delimiter, so it would not be useful as a key of its own.</summary>
+    public const string ExtraKeysName = ":extra-keys";
+
     /// <summary>Includes the brackets of a list index, as in <c>servers[0].name</c>.</summary>
     private static readonly char[] SpringSeparators = ['/', '.', '[', ']'];
 
     private readonly Dictionary<ZnodePath, Znode> _znodes = [];
     private readonly Dictionary<ZnodePath, int> _childCounts = [];
     private readonly Dictionary<ZnodePath, InvalidDataException> _errors = [];
+    private readonly Dictionary<ZnodePath, ICollection<string>> _extraKeys = [];
 
     /// <summary>The znodes that map to each key, in order of precedence. The last one supplies the value.</summary>
     private readonly Dictionary<string, List<Supplier>> _suppliers = new(StringComparer.OrdinalIgnoreCase);
@@ -49,6 +53,26 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         if (layout == ConfigurationLayout.JsonDocument && !hadChildren && _childCounts.ContainsKey(roots[0]))
             warn($"The children of {roots[0]} are ignored by the JsonDocument layout. To read one value per znode, change Layout.");
     }
+
+    /// <summary>The znodes that supply a key, in order of precedence.</summary>
+    public ZnodePath[] PathsOf(string key) => layout == ConfigurationLayout.JsonDocument && Values.Keys.ContainsKey(key)
+        ? [roots[0]]
+        : [.. _suppliers.GetValueOrDefault(key)?.Select(static supplier => supplier.Path) ?? []];
+
+    /// <summary>The key that a znode's data supplies, or null if the znode is not a single key.</summary>
+    public string? KeyOf(ZnodePath path)
+    {
+        int root = Array.FindLastIndex(roots, path.IsAtOrBelow);
+        if (layout == ConfigurationLayout.JsonDocument || root < 0 || path == roots[root] || HoldsExtraKeys(path))
+            return null;
+
+        string relative = path.Value[(roots[root].IsRoot ? 1 : roots[root].Value.Length + 1)..];
+        return string.Join(ConfigurationPath.KeyDelimiter, layout == ConfigurationLayout.SpringCloud
+            ? relative.Split(SpringSeparators, StringSplitOptions.RemoveEmptyEntries)
+            : relative.Split('/'));
+    }
+
+    private bool HoldsExtraKeys(ZnodePath path) => path.Name == ExtraKeysName && roots.Contains(path.Parent);
 
     private void Store(ZnodePath path, Znode? znode, HashSet<ZnodePath> affected)
     {
@@ -91,9 +115,14 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
                 if (path == roots[0])
                     UpdateDocument(znode);
             }
+            else if (KeyOf(path) is { } key)
+            {
+                string? value = znode is null || (znode.Data.IsEmpty && _childCounts.ContainsKey(path)) ? null : TextOf(znode);
+                UpdateKey(path, key, isSupplied: value is not null, value);
+            }
             else if (!roots.Contains(path))
             {
-                UpdateKey(path, znode is null || (znode.Data.IsEmpty && _childCounts.ContainsKey(path)) ? null : TextOf(znode));
+                UpdateExtraKeys(path, znode);
             }
             else if (znode is { Data.IsEmpty: false })
             {
@@ -115,16 +144,26 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         Values = next;
     }
 
-    private void UpdateKey(ZnodePath path, string? value)
+    private void UpdateExtraKeys(ZnodePath path, Znode? znode)
+    {
+        IDictionary<string, string?>? next = znode is null ? null : ConfigurationText.Flatten(znode, TextOf(znode));
+        _extraKeys.Remove(path, out ICollection<string>? previous);
+        foreach (string key in previous ?? [])
+            UpdateKey(path, key, isSupplied: false, value: null);
+        if (next is null)
+            return;
+
+        _extraKeys[path] = next.Keys;
+        foreach ((string key, string? value) in next)
+            UpdateKey(path, key, isSupplied: true, value);
+    }
+
+    private void UpdateKey(ZnodePath path, string key, bool isSupplied, string? value)
     {
         int root = Array.FindLastIndex(roots, path.IsAtOrBelow);
-        string relative = path.Value[(roots[root].IsRoot ? 1 : roots[root].Value.Length + 1)..];
-        string key = string.Join(ConfigurationPath.KeyDelimiter, layout == ConfigurationLayout.SpringCloud
-            ? relative.Split(SpringSeparators, StringSplitOptions.RemoveEmptyEntries)
-            : relative.Split('/'));
         List<Supplier> suppliers = _suppliers.GetValueOrDefault(key) ?? [];
         suppliers.RemoveAll(supplier => supplier.Path == path);
-        if (value is not null)
+        if (isSupplied)
         {
             suppliers.Add(new(root, path, key, value));
             suppliers.Sort(static (x, y) => (x.Root, x.Path).CompareTo((y.Root, y.Path)));
@@ -153,5 +192,5 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         return text;
     }
 
-    private sealed record Supplier(int Root, ZnodePath Path, string Key, string Value);
+    private sealed record Supplier(int Root, ZnodePath Path, string Key, string? Value);
 }

@@ -1,9 +1,24 @@
+using Coordination.Protocol;
+
 namespace Coordination.Recipes;
 
 /// <summary>Where the values of a source are.</summary>
 internal static class ConfigurationRoots
 {
     private const string Shared = "application";
+
+    /// <summary>Validates the result of <see cref="Of"/>.</summary>
+    /// <param name="source">The source.</param>
+    /// <returns>The paths.</returns>
+    /// <exception cref="InvalidOperationException">One of them is not a valid path.</exception>
+    public static ZnodePath[] PathsOf(CoordinationConfigurationSource source)
+    {
+        if (ZnodePath.Violation(source.Root) is { } reason)
+            throw new InvalidOperationException($"The configuration root '{source.Root}' is not a valid znode path: {reason}.");
+        if (Of(source).FirstOrDefault(static path => ZnodePath.Violation(path) is not null) is { } broken)
+            throw new InvalidOperationException($"ApplicationName and Profiles produce the invalid znode path '{broken}'.");
+        return [.. Of(source).Select(static path => (ZnodePath)path)];
+    }
 
     /// <summary>The znodes whose subtrees are read.</summary>
     /// <param name="source">The source.</param>

@@ -28,8 +28,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     public CoordinationConfigurationProvider(CoordinationConfigurationSource source)
     {
         Source = source;
+        ZnodePath[] roots = ConfigurationRoots.PathsOf(source);
         _root = source.Root;
-        ZnodePath[] roots = [.. ConfigurationRoots.Of(source).Select(static path => (ZnodePath)path)];
         _keys = new(roots, source.Layout, problem => Log.Ignored(source.Root, problem));
         _changes = new(source.IsSecret);
         _loader = new(source, roots, this);
@@ -93,7 +93,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
                 : next.Keys.Keys.Union(Values.Keys.Keys, StringComparer.OrdinalIgnoreCase);
             string[] changed = [.. candidates.Where(key => Values.Differs(next, key))];
             Exception? error = RootError();
-            error ??= _keys.Error ?? (changed.Length > 0 || !IsLoaded ? ValidationError(next) : null);
+            error ??= _keys.Error ?? (changed.Length > 0 || !IsLoaded ? Source.ValidationError(next) : null);
             if (error is not null)
                 Fail(error);
             else
@@ -178,23 +178,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         _keys.HasRoot || Source.Optional || (Source.UsesHostClient && !_hasLoadedKeys && (_started || _fallback?.TryRead() is null))
             ? null
             : new ZnodeNotFoundException(_root);
-
-    private InvalidDataException? ValidationError(ConfigurationValues values)
-    {
-        if (Source.Validate is not { } validate)
-            return null;
-
-        try
-        {
-            using var candidate = new ConfigurationRoot([new SnapshotProvider { Values = values }]);
-            validate(candidate);
-            return null;
-        }
-        catch (Exception e)
-        {
-            return new($"Validation rejected the configuration under {_root}: {e.Message}", e);
-        }
-    }
 
     /// <param name="failure">The error, or null if the load timed out.</param>
     private string CauseOf(Exception? failure) => ConfigurationFailure.Cause(Source, failure, _loader.HasConnected);

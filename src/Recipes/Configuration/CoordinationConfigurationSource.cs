@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -116,14 +115,28 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
-        if (ZnodePath.Violation(Root) is { } reason)
-            throw new InvalidOperationException($"The configuration root '{Root}' is not a valid znode path: {reason}.");
         if (ReloadDelay < TimeSpan.Zero || ConnectTimeout <= TimeSpan.Zero)
             throw new InvalidOperationException("ReloadDelay must not be negative, and ConnectTimeout must be positive.");
         if (ReloadDelay.Days > 0 || ConnectTimeout.Days > 0)
             throw new InvalidOperationException("ReloadDelay and ConnectTimeout must be shorter than a day. Write 5 seconds as \"00:00:05\".");
-        if (ConfigurationRoots.Of(this).FirstOrDefault(static path => ZnodePath.Violation(path) is not null) is { } broken)
-            throw new InvalidOperationException($"ApplicationName and Profiles produce the invalid znode path '{broken}'.");
         return new CoordinationConfigurationProvider(this);
+    }
+
+    /// <summary>Why <see cref="Validate"/> rejects the values, or null if it accepts them.</summary>
+    internal InvalidDataException? ValidationError(ConfigurationValues values)
+    {
+        if (Validate is not { } validate)
+            return null;
+
+        try
+        {
+            using var candidate = new ConfigurationRoot([new SnapshotProvider { Values = values }]);
+            validate(candidate);
+            return null;
+        }
+        catch (Exception e)
+        {
+            return new($"Validation rejected the configuration under {Root}: {e.Message}", e);
+        }
     }
 }

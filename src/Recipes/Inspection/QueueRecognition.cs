@@ -1,0 +1,129 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes.Inspection;
+
+/// <summary>Groups contenders into locks and elections, and determines which of them hold.</summary>
+internal sealed class QueueRecognition
+{
+    private const string KazooDoorSuffix = "-__lock__";
+
+    private readonly Dictionary<(ZnodePath Parent, ContenderFamily Family), List<Entry>> _groups = [];
+    private readonly HashSet<ZnodePath> _kazooDoors = [];
+
+    private QueueRecognition(IEnumerable<Znode> znodes)
+    {
+        foreach (Znode znode in znodes)
+        {
+            if (IsKazooDoor(znode.Path))
+                _kazooDoors.Add(znode.Path);
+            if (ContenderShape.Of(znode.Path, znode.Stat) is not { } shape)
+                continue;
+
+            if (!_groups.TryGetValue((znode.Path.Parent, shape.Family), out List<Entry>? group))
+                _groups[(znode.Path.Parent, shape.Family)] = group = [];
+            group.Add(new(znode, shape));
+        }
+    }
+
+    /// <summary>The lock at which the waiters of a kazoo semaphore queue. It stays after the first acquisition.</summary>
+    public static ZnodePath KazooDoorOf(ZnodePath semaphore) => new(semaphore.Value + KazooDoorSuffix);
+
+    public static bool IsRelevant(ZnodePath path, in ZnodeStat stat) => IsKazooDoor(path) || ContenderShape.Of(path, stat) is not null;
+
+    public static List<LockDescription> Describe(IEnumerable<Znode> znodes)
+    {
+        var recognition = new QueueRecognition(znodes);
+
+        // Semaphores come first, and kazoo's locks last, because each takes the groups that would otherwise count as locks of their own.
+        (ZnodePath Parent, ContenderFamily Family)[] keys = [.. recognition._groups.Keys.OrderBy(static key => key.Family switch
+        {
+            ContenderFamily.Lease or ContenderFamily.KazooLease => 0,
+            ContenderFamily.Mutex => 1,
+            ContenderFamily.Kazoo => 3,
+            _ => 2,
+        })];
+        return
+        [
+            .. keys.Select(key => recognition.Take(key.Parent, key.Family)).OfType<LockDescription>()
+                .OrderBy(static queue => queue.Path).ThenBy(static queue => queue.Kind),
+        ];
+    }
+
+    private static bool IsKazooDoor(ZnodePath path) => path.Value.EndsWith(KazooDoorSuffix, StringComparison.Ordinal);
+
+    private static List<Entry> InOrder(List<Entry> entries) =>
+    [
+        .. entries.OrderBy(entry => ContenderName.Distance(entry.Shape.Sequence, entries[0].Shape.Sequence))
+            .ThenBy(static entry => entry.Znode.Stat.Czxid),
+    ];
+
+    private static ContenderView View(Entry entry, LockMode mode, bool holds) =>
+        new(entry.Znode.Path, Encoding.UTF8.GetString(entry.Znode.Data.Span), entry.Znode.Stat, mode, holds);
+
+    /// <summary>A writer that is downgrading and the reader that it becomes share a sequence number, and both hold.</summary>
+    private static LockDescription Queue(ZnodePath path, RecipeKind kind, ContenderNaming naming, List<Entry> entries)
+    {
+        List<Entry> ordered = InOrder(entries);
+        int first = ordered[0].Shape.Sequence;
+        int leadingReaders = ordered.TakeWhile(static entry => entry.Shape.Mode == LockMode.Shared).Count();
+        if (kind == RecipeKind.Mutex && ordered.Exists(static entry => entry.Shape.Mode == LockMode.Shared))
+            kind = RecipeKind.ReaderWriterLock;
+        return new(path, kind, naming, LockContender.Describe(
+            ordered.Select((entry, index) => View(entry, entry.Shape.Mode, index < leadingReaders || entry.Shape.Sequence == first))));
+    }
+
+    /// <summary>
+    /// The limit is not stored. In Curator's layout, the first waiter holds the door and has already created its lease, so a lease that the
+    /// door's holder created after it took the door is still waiting.
+    /// </summary>
+    private static LockDescription Semaphore(ZnodePath path, ContenderNaming naming, List<Entry> leases, List<Entry> door)
+    {
+        (leases, door) = (InOrder(leases), InOrder(door));
+        ZnodeStat newest = leases[^1].Znode.Stat;
+        bool isWaiting = naming == ContenderNaming.Curator && door is [{ Znode.Stat: var next }, ..]
+            && next.EphemeralOwner == newest.EphemeralOwner && next.Czxid < newest.Czxid;
+        int holders = leases.Count - (isWaiting ? 1 : 0);
+        return new(path, RecipeKind.Semaphore, naming, LockContender.Describe(
+            leases.Concat(door.Skip(isWaiting ? 1 : 0)).Select((entry, index) => View(entry, LockMode.Shared, index < holders))));
+    }
+
+    private List<Entry> Remove(ZnodePath parent, ContenderFamily family) =>
+        _groups.Remove((parent, family), out List<Entry>? group) ? group : [];
+
+    private LockDescription? Take(ZnodePath parent, ContenderFamily family)
+    {
+        List<Entry> entries = Remove(parent, family);
+        if (entries.Count == 0)
+            return null;
+
+        return family switch
+        {
+            ContenderFamily.Lease =>
+                Semaphore(parent.Parent, ContenderNaming.Curator, entries, Remove(parent.Parent / "locks", ContenderFamily.Mutex)),
+
+            // Without the door, znodes with such names are the members of a double barrier or of a group.
+            ContenderFamily.KazooLease => _kazooDoors.Contains(KazooDoorOf(parent))
+                ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooDoorOf(parent), ContenderFamily.Kazoo))
+                : null,
+            ContenderFamily.Latch => Queue(parent, RecipeKind.Election, ContenderNaming.Curator, entries),
+            ContenderFamily.Kazoo => Queue(parent, RecipeKind.Mutex, ContenderNaming.Kazoo, entries),
+            ContenderFamily.BareReaderWriter => Queue(parent, RecipeKind.ReaderWriterLock, ContenderNaming.Medallion, entries),
+            ContenderFamily.Mutex => WithKazoo(parent, RecipeKind.Mutex, entries),
+            _ => WithKazoo(parent, RecipeKind.ReaderWriterLock, entries),
+        };
+    }
+
+    private LockDescription WithKazoo(ZnodePath parent, RecipeKind kind, List<Entry> entries)
+    {
+        List<Entry> kazoo = Remove(parent, ContenderFamily.Kazoo);
+        if (kazoo.Count > 0)
+            return Queue(parent, kind, ContenderNaming.CuratorHonouringKazoo, [.. entries, .. kazoo]);
+
+        bool isBare = entries.TrueForAll(static entry => entry.Shape.IsBare);
+        return Queue(parent, kind, isBare ? ContenderNaming.Medallion : ContenderNaming.Curator, entries);
+    }
+
+    private sealed record Entry(Znode Znode, ContenderShape Shape);
+}

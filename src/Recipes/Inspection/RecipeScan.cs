@@ -1,0 +1,90 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes.Inspection;
+
+/// <summary>One walk through a subtree. It keeps only the znodes that may belong to a recipe.</summary>
+internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions options)
+{
+    /// <summary>Hides the round trips, and bounds the memory that responses take.</summary>
+    private const int MaxInFlight = 128;
+
+    public List<Znode> Relevant { get; } = [];
+
+    public List<ZnodePath> Skipped { get; } = [];
+
+    public async Task RunAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        Stack<ZnodePath> pending = new([root]);
+
+        // The waiters of a kazoo semaphore are outside its subtree.
+        if (!root.IsRoot)
+            pending.Push(QueueRecognition.KazooDoorOf(root));
+
+        // A follower that lags would report holders that the caller knows to be gone. A read-only server cannot sync.
+        try
+        {
+            await client.SyncAsync(root, cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
+        {
+            // Its state is the newest that is available.
+        }
+
+        for (int scanned = 0; pending.Count > 0; options.Progress?.Report(scanned))
+        {
+            List<Task<Visit>> batch = [];
+            while (batch.Count < MaxInFlight && pending.TryPop(out ZnodePath path))
+                batch.Add(VisitAsync(path, cancellationToken));
+
+            foreach (Visit visit in await Task.WhenAll(batch))
+            {
+                scanned++;
+                if (visit.Znode is { } znode)
+                    Relevant.Add(znode);
+                if (visit.IsDenied)
+                    Skipped.Add(visit.Path);
+                foreach (string name in visit.Children)
+                    pending.Push(visit.Path / name);
+            }
+        }
+    }
+
+    private async Task<Visit> VisitAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            ZnodeChildren children = await client.GetChildrenAsync(path, cancellationToken);
+            bool isWanted = QueueRecognition.IsRelevant(path, children.Stat)
+                || (options.IncludeServices && children.Stat is { NumChildren: 0, DataLength: > 0 });
+            Znode? znode = isWanted ? await client.TryGetAsync(path, cancellationToken) : null;
+            return new(path, children.Names, znode is not null && RecipeInspector.IsRelevant(znode) ? znode : null);
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return new(path, []);
+        }
+        catch (AccessDeniedException)
+        {
+            return new(path, [], await StandInAsync(path, cancellationToken), IsDenied: true);
+        }
+    }
+
+    /// <summary>Leaving out a contender that cannot be read would make the next waiter look like the holder.</summary>
+    private async Task<Znode?> StandInAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        if (!QueueRecognition.IsRelevant(path, stat: default))
+            return null;
+
+        try
+        {
+            return await client.ExistsAsync(path, cancellationToken) is { } stat ? new(path, ReadOnlyMemory<byte>.Empty, stat) : null;
+        }
+        catch (AccessDeniedException)
+        {
+            return new(path, ReadOnlyMemory<byte>.Empty, Stat: default);
+        }
+    }
+
+    private sealed record Visit(ZnodePath Path, IReadOnlyList<string> Children, Znode? Znode = null, bool IsDenied = false);
+}

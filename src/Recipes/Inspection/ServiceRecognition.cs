@@ -1,0 +1,54 @@
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes.Inspection;
+
+/// <summary>Tells the registrations of service instances from other JSON documents.</summary>
+internal static class ServiceRecognition
+{
+    public static List<ServiceDescription> Describe(IEnumerable<Znode> znodes) =>
+    [
+        .. znodes.Select(TryRead).OfType<InstanceDescription>()
+            .OrderBy(static instance => instance.Path)
+            .GroupBy(static instance => instance.Path.Parent)
+            .Select(static group => new ServiceDescription(group.Key, NameOf(group.Key, group.First().Instance), [.. group]))
+            .OrderBy(static service => service.Path),
+    ];
+
+    /// <summary>
+    /// A registration has Curator's <c>registrationTimeUTC</c> field. Other writers may omit it, so an entry also counts if it has an
+    /// address and a port, and is under the service that it names.
+    /// </summary>
+    public static InstanceDescription? TryRead(Znode znode)
+    {
+        ReadOnlySpan<byte> data = znode.Data.Span;
+        bool isStamped = data.IndexOf("\"registrationTimeUTC\""u8) >= 0;
+        if (znode.Path.IsRoot || data.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..] || (!isStamped && data.IndexOf("\"address\""u8) < 0))
+            return null;
+
+        ServiceInstance instance;
+        try
+        {
+            instance = ServiceInstanceJson.Read(znode.Data) with { Id = znode.Path.Name };
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+
+        bool isReachable = instance.Address is not null && (instance.Port ?? instance.SslPort) is not null;
+        if (instance.Name.Length == 0 || !(isStamped || (isReachable && IsUnderItsName(znode.Path.Parent, instance))))
+            return null;
+
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(znode.Stat.Ctime);
+        return new(znode.Path, instance, znode.Stat.EphemeralOwner, since, instance.Enabled && ServiceStatus.IsUp(instance));
+    }
+
+    private static bool IsUnderItsName(ZnodePath parent, ServiceInstance instance) =>
+        parent.Value.EndsWith("/" + instance.Name, StringComparison.Ordinal);
+
+    /// <summary>Callers find a service by its path. A name with slashes spans several segments of that path.</summary>
+    private static string NameOf(ZnodePath parent, ServiceInstance instance) =>
+        parent.IsRoot || IsUnderItsName(parent, instance) ? instance.Name : parent.Name;
+}
