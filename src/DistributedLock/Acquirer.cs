@@ -1,0 +1,39 @@
+using Medallion.Threading;
+
+namespace Coordination.DistributedLockAdapter;
+
+/// <summary>Implements the four ways to acquire that DistributedLock gives every primitive.</summary>
+/// <param name="kind">What is acquired, for the timeout message.</param>
+/// <param name="name">The name of the recipe, for the timeout message.</param>
+/// <param name="attempt">Acquires the recipe, or returns null after the timeout.</param>
+internal sealed class Acquirer(
+    string kind, string name, Func<TimeSpan, CancellationToken, ValueTask<IDistributedSynchronizationHandle?>> attempt)
+{
+    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        Blocking.Wait(TryAcquireAsync(timeout, cancellationToken));
+
+    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Blocking.Wait(AcquireAsync(timeout, cancellationToken));
+
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        attempt(Validate(timeout), cancellationToken);
+
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        AcquireOrThrowAsync(Validate(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken);
+
+    /// <summary>DistributedLock truncates a timeout to milliseconds, and rejects an invalid one before it returns a task.</summary>
+    private static TimeSpan Validate(TimeSpan timeout)
+    {
+        long milliseconds = (long)timeout.TotalMilliseconds;
+        return milliseconds is >= Timeout.Infinite and <= int.MaxValue
+            ? TimeSpan.FromMilliseconds(milliseconds)
+            : throw new ArgumentOutOfRangeException(
+                nameof(timeout), timeout, "The timeout must be Timeout.InfiniteTimeSpan, or between 0 and Int32.MaxValue milliseconds.");
+    }
+
+    private async ValueTask<IDistributedSynchronizationHandle> AcquireOrThrowAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        await attempt(timeout, cancellationToken).ConfigureAwait(false)
+            ?? throw new TimeoutException(
+                $"Timed out after {(long)timeout.TotalMilliseconds} ms waiting for the {kind} '{name}'. "
+                + "Another caller holds it or is ahead in the queue. Increase the timeout, or try again later.");
+}

@@ -1,0 +1,265 @@
+using Coordination.Testing;
+using Medallion.Threading;
+
+namespace Coordination.Integrations.Tests.Locks;
+
+/// <summary>
+/// What code written for DistributedLock can rely on. The slow suite runs these tests against DistributedLock.Redis too, so they assert
+/// that library's behavior.
+/// </summary>
+/// <typeparam name="TProvider">The implementation.</typeparam>
+public abstract class ProviderContract<TProvider>
+    where TProvider : class, IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
+{
+    private static readonly TimeSpan Patience = ServerFixture.Patience;
+    private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(5);
+
+    public static TheoryData<PrimitiveKind> Kinds => [.. Enum.GetValues<PrimitiveKind>()];
+
+    protected abstract TProvider First { get; }
+
+    /// <summary>A provider with its own connection, as in another process.</summary>
+    protected abstract TProvider Second { get; }
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_held_primitive_makes_Try_return_null_and_Acquire_time_out(PrimitiveKind kind)
+    {
+        await using IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Token);
+        var other = Primitive.Of(Second, kind, "a");
+
+        Assert.Null(other.TryAcquire(default, Token));
+        Assert.Null(await other.TryAcquireAsync(default, Token));
+        Assert.Null(other.TryAcquire(Brief, Token));
+        Assert.Null(await other.TryAcquireAsync(Brief, Token));
+        Assert.Throws<TimeoutException>(() => other.Acquire(TimeSpan.Zero, Token));
+        await Assert.ThrowsAsync<TimeoutException>(async () => await other.AcquireAsync(Brief, Token));
+    }
+
+    [Fact]
+    public async Task By_default_Try_does_not_wait_and_a_lock_is_not_reentrant()
+    {
+        IDistributedLock mutex = First.CreateLock("a");
+        using IDistributedSynchronizationHandle held = mutex.Acquire();
+
+        Assert.Null(mutex.TryAcquire());
+        Assert.Null(await mutex.TryAcquireAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Without_a_timeout_Acquire_waits_for_the_release(PrimitiveKind kind)
+    {
+        IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Token);
+        var other = Primitive.Of(Second, kind, "a");
+        Task<IDistributedSynchronizationHandle> waiting = other.AcquireAsync(null, Token).AsTask();
+        Assert.Null(await other.TryAcquireAsync(Brief, Token));
+        Assert.False(waiting.IsCompleted);
+
+        await held.DisposeAsync();
+
+        await using IDistributedSynchronizationHandle next = await waiting.WaitAsync(Patience, Token);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Disposing_again_does_not_release_the_next_holder(PrimitiveKind kind)
+    {
+        var primitive = Primitive.Of(First, kind, "a");
+        IDistributedSynchronizationHandle first = primitive.Acquire(null, Token);
+        first.Dispose();
+        using IDistributedSynchronizationHandle? second = primitive.TryAcquire(default, Token);
+        Assert.NotNull(second);
+
+        first.Dispose();
+        await first.DisposeAsync();
+
+        Assert.Null(Primitive.Excluding(Second, kind, "a").TryAcquire(default, Token));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_release_does_not_cancel_the_lost_token_but_makes_the_property_throw(PrimitiveKind kind)
+    {
+        IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Token);
+        CancellationToken lost = handle.HandleLostToken;
+        Assert.True(lost.CanBeCanceled);
+
+        await handle.DisposeAsync();
+
+        Assert.False(lost.IsCancellationRequested);
+        Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Losing_ownership_cancels_the_lost_token(PrimitiveKind kind)
+    {
+        await using IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Token);
+        CancellationToken lost = handle.HandleLostToken;
+
+        await RevokeFirstAsync();
+
+        await Eventually.HoldsAsync(() => lost.IsCancellationRequested, Patience, static () => "the token is not canceled", Token);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Cancellation_ends_a_wait_and_leaves_nothing_held(PrimitiveKind kind)
+    {
+        var blocker = Primitive.Excluding(First, kind, "a");
+        IDistributedSynchronizationHandle held = await blocker.AcquireAsync(null, Token);
+        var other = Primitive.Of(Second, kind, "a");
+        using var source = new CancellationTokenSource();
+        Task waiting = other.AcquireAsync(null, source.Token).AsTask();
+        Assert.Null(await other.TryAcquireAsync(default, Token));
+
+        await source.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience, Token));
+        Assert.True(waiting.IsCanceled);
+        await held.DisposeAsync();
+        await using IDistributedSynchronizationHandle again = await blocker.AcquireAsync(Patience, Token);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_canceled_token_cancels_the_task_even_if_the_primitive_is_free(PrimitiveKind kind)
+    {
+        var primitive = Primitive.Of(First, kind, "a");
+        var canceled = new CancellationToken(canceled: true);
+
+        Task[] tasks = [primitive.AcquireAsync(null, canceled).AsTask(), primitive.TryAcquireAsync(default, canceled).AsTask()];
+
+        foreach (Task task in tasks)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task);
+        Assert.ThrowsAny<OperationCanceledException>(() => primitive.Acquire(null, canceled));
+        Assert.ThrowsAny<OperationCanceledException>(() => primitive.TryAcquire(default, canceled));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void An_invalid_argument_is_rejected_before_a_task_is_returned(PrimitiveKind kind)
+    {
+        var primitive = Primitive.Of(First, kind, "a");
+        foreach (TimeSpan timeout in (TimeSpan[])[TimeSpan.FromSeconds(-2), TimeSpan.FromMilliseconds(int.MaxValue + 1L)])
+        {
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.Acquire(timeout, Token));
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.TryAcquire(timeout, Token));
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.AcquireAsync(timeout, Token).AsTask().Status);
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.TryAcquireAsync(timeout, Token).AsTask().Status);
+        }
+
+        Assert.Throws<ArgumentNullException>(() => Primitive.Of(First, kind, null!));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Synchronous_members_do_not_need_the_callers_context_or_scheduler(PrimitiveKind kind)
+    {
+        var primitive = Primitive.Of(First, kind, "a");
+        TaskScheduler exclusive = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
+
+        await Task.Factory.StartNew(UseInBlockedContext, Token, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(Patience, Token);
+        await Task.Factory.StartNew(Use, Token, TaskCreationOptions.None, exclusive).WaitAsync(Patience, Token);
+
+        void UseInBlockedContext()
+        {
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
+            Use();
+        }
+
+        void Use()
+        {
+            primitive.Acquire(null, default).Dispose();
+            using IDistributedSynchronizationHandle? handle = primitive.TryAcquire(Patience, default);
+            Assert.NotNull(handle);
+            Assert.Throws<TimeoutException>(() => Primitive.Excluding(First, kind, "a").Acquire(Brief, default));
+        }
+    }
+
+    [Theory]
+    [InlineData(PrimitiveKind.Lock)]
+    [InlineData(PrimitiveKind.WriteLock)]
+    [InlineData(PrimitiveKind.Semaphore)]
+    public async Task Every_string_is_a_name_and_distinct_names_are_independent(PrimitiveKind kind)
+    {
+        string[] names =
+        [
+            "", " ", "/", "//", "a", "A", "/a", "a/", "a/b", "a//b", @"a\b", ".", "..", "../a", "%", "%2E", "\0", "\n", "\u0085", "zookeeper",
+            "\u00e9", "e\u0301", "\U0001F512", "\uFFFD", "a/lock-0000000007", new string('/', 5_000), new string('x', 1_100_000),
+            new string('x', 1_100_000) + "y",
+        ];
+        List<IDistributedSynchronizationHandle> handles = [];
+
+        foreach (string name in names)
+        {
+            var primitive = Primitive.Of(First, kind, name);
+            Assert.Equal(name, primitive.Name);
+            handles.Add(await primitive.AcquireAsync(TimeSpan.Zero, Token));
+        }
+
+        Assert.All(
+            await Task.WhenAll(names.Select(name => Primitive.Of(Second, kind, name).TryAcquireAsync(default, Token).AsTask())),
+            Assert.Null);
+        await Task.WhenAll(handles.Select(static handle => handle.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Readers_share_the_lock_until_a_writer_waits()
+    {
+        IDistributedSynchronizationHandle first = await First.AcquireReadLockAsync("a", TimeSpan.Zero, Token);
+        IDistributedSynchronizationHandle second = await Second.AcquireReadLockAsync("a", TimeSpan.Zero, Token);
+
+        Task<IDistributedSynchronizationHandle> writer = Second.AcquireWriteLockAsync("a", null, Token).AsTask();
+
+        await Eventually.HoldsAsync(ReaderIsRejectedAsync, Patience, static () => "new readers overtake the writer", Token);
+        await first.DisposeAsync();
+        Assert.False(writer.IsCompleted);
+        await second.DisposeAsync();
+        await using IDistributedSynchronizationHandle writing = await writer.WaitAsync(Patience, Token);
+
+        async Task<bool> ReaderIsRejectedAsync()
+        {
+            await using IDistributedSynchronizationHandle? reader = await First.TryAcquireReadLockAsync("a", default, Token);
+            return reader is null;
+        }
+    }
+
+    [Fact]
+    public async Task A_semaphore_admits_its_maximum_count()
+    {
+        IDistributedSemaphore semaphore = First.CreateSemaphore("a", 2);
+        await using IDistributedSynchronizationHandle first = await semaphore.AcquireAsync(TimeSpan.Zero, Token);
+        await using IDistributedSynchronizationHandle second = await Second.AcquireSemaphoreAsync("a", 2, TimeSpan.Zero, Token);
+
+        Assert.Null(await semaphore.TryAcquireAsync(default, Token));
+        Assert.Equal(2, semaphore.MaxCount);
+        Assert.Throws<ArgumentOutOfRangeException>(() => First.CreateSemaphore("a", 0));
+    }
+
+    [Fact]
+    public async Task The_librarys_composite_locks_acquire_all_or_none()
+    {
+        using (First.AcquireAllLocks(["b", "c"], null, Token))
+        {
+            Assert.Null(await Second.TryAcquireAllLocksAsync(["a", "b"], default, Token));
+            await First.AcquireLock("a", TimeSpan.Zero, Token).DisposeAsync();
+        }
+
+        await using IDistributedSynchronizationHandle all = await Second.AcquireAllLocksAsync(["a", "b", "c"], TimeSpan.Zero, Token);
+    }
+
+    /// <summary>Makes the server drop everything that <see cref="First"/> holds.</summary>
+    protected abstract Task RevokeFirstAsync();
+
+    /// <summary>Never runs what is posted to it, like the context of a UI thread that is blocked.</summary>
+    private sealed class BlockedContext : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+        }
+    }
+}
