@@ -1,0 +1,40 @@
+using Coordination.Client;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.FeatureManagement;
+
+namespace Coordination.Integrations.Tests;
+
+/// <summary>Runs the examples of docs/integrations/feature-management.md.</summary>
+public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixture<ServerFixture>
+{
+    [Fact]
+    public async Task Flags_and_filters_change_while_the_application_runs()
+    {
+        const string flag = "/config/shop/FeatureManagement/NewCheckout";
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString))
+            .AddConfiguration("/config/shop", static source => source.ConnectTimeout = ServerFixture.Patience);
+        builder.Services.AddFeatureManagement();
+        using IHost host = builder.Build();
+        IVariantFeatureManager features = host.Services.GetRequiredService<IVariantFeatureManager>();
+        await using CoordinationClient client = ServerFixture.Connect(fixture.Server.ConnectionString);
+        Assert.False(await features.IsEnabledAsync("NewCheckout"));
+
+        await client.CreateOrSetAsync(flag, "true");
+        await BecomesAsync(true);
+        await client.CreateOrSetAsync(flag, "false");
+        await BecomesAsync(false);
+
+        await client.DeleteAsync(flag);
+        await client.CreateOrSetAsync($"{flag}/EnabledFor/0/Parameters/Value", "100");
+        await client.CreateOrSetAsync($"{flag}/EnabledFor/0/Name", "Percentage");
+        await BecomesAsync(true);
+        await client.CreateOrSetAsync($"{flag}/EnabledFor/0/Parameters/Value", "0");
+        await BecomesAsync(false);
+
+        Task BecomesAsync(bool enabled) => Eventually.HoldsAsync(
+            async () => await features.IsEnabledAsync("NewCheckout") == enabled, ServerFixture.Patience, () => $"the flag is not {enabled}");
+    }
+}

@@ -1,0 +1,6 @@
+global using Quartz;
+
+sealed class ReportJob : IJob
+{
+    public ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken = default) => default;
+}
