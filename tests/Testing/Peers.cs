@@ -37,6 +37,9 @@ public enum Peer
 
     /// <summary>Prometheus and promtool.</summary>
     Prometheus,
+
+    /// <summary>The Redis server.</summary>
+    Redis,
 }
 
 /// <summary>Finds the foreign programs; <c>eng/install-peers.sh</c> installs them all.</summary>
@@ -86,6 +89,9 @@ public static class Peers
 
     /// <summary>The tool that checks Prometheus rules and metrics.</summary>
     public static string Promtool => "/usr/bin/promtool";
+
+    /// <summary>The Redis server.</summary>
+    public static string RedisServer => "/usr/bin/redis-server";
 
     /// <summary>MIT's KDC.</summary>
     public static string KerberosKdc => "/usr/sbin/krb5kdc";
@@ -151,6 +157,7 @@ public static class Peers
         Peer.Wine => Missing(Wine, WineServer),
         Peer.Kerberos => Missing(KerberosKdc, KerberosDatabaseTool, KerberosAdminTool),
         Peer.Prometheus => Missing(Prometheus, Promtool),
+        Peer.Redis => Missing(RedisServer),
         Peer.Namespaces => Missing(IpTool, BridgeTool) ?? (Environment.IsPrivilegedProcess ? null : "root"),
         _ => throw new ArgumentOutOfRangeException(nameof(peer)),
     };
