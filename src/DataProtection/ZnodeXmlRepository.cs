@@ -3,20 +3,34 @@ using System.Xml.Linq;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.AspNetCore.DataProtection.Repositories;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.DataProtection;
 
 /// <summary>
-/// One znode per key, written once and never changed. The interface is synchronous, so its caller waits: at the start, and when keys are renewed,
-/// which is every few weeks. Requests may then wait on every thread of the pool, so the work is done on the caller's own.
+/// Stores each key and each revocation in its own znode, which is never changed. The interface is synchronous, and every thread of the pool
+/// may be waiting for the keys, so the work runs on the caller's thread.
 /// </summary>
 /// <param name="client">The client.</param>
-/// <param name="path">Where the keys are.</param>
-internal sealed class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path) : IXmlRepository
+/// <param name="path">The parent of the znodes.</param>
+/// <param name="logger">Receives the reason for a failed deletion.</param>
+internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, ILogger logger) : IDeletableXmlRepository
 {
     private static readonly CreateOptions Parents = new() { CreateParents = true };
 
-    public IReadOnlyCollection<XElement> GetAllElements() => Wait(ReadAsync);
+    public IReadOnlyCollection<XElement> GetAllElements() => [.. Wait(ReadAsync).Select(static stored => stored.Element)];
+
+    public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
+    {
+        ArgumentNullException.ThrowIfNull(chooseElements);
+        StoredElement[] elements = Wait(ReadAsync);
+        chooseElements(elements.AsReadOnly());
+
+        // Stop at the first failure. Deleting the revocation of a key that remains would make that key valid again.
+        return elements.Where(static stored => stored.DeletionOrder is not null)
+            .OrderBy(static stored => stored.DeletionOrder)
+            .All(stored => Wait(() => TryDeleteAsync(stored.Znode)));
+    }
 
     public void StoreElement(XElement element, string friendlyName)
     {
@@ -38,19 +52,50 @@ internal sealed class ZnodeXmlRepository(ICoordinationClient client, ZnodePath p
         }
     }
 
-    private async Task<IReadOnlyCollection<XElement>> ReadAsync()
+    [LoggerMessage(4000, LogLevel.Warning, "Cannot delete the Data Protection element {Path}. Skipping the remaining deletions.")]
+    private static partial void LogDeletionFailed(ILogger logger, ZnodePath path, Exception exception);
+
+    private async Task<StoredElement[]> ReadAsync()
     {
         try
         {
-            // A key that another instance has just made must not be missed: this one would make a second.
+            // An instance that missed a key that another instance has just created would create a second one.
             await client.SyncAsync(path);
-            ZnodeChildren names = await client.GetChildrenAsync(path);
-            IReadOnlyList<Znode?> keys = await client.GetManyAsync([.. names.Names.Select(name => path / name)]);
-            return [.. keys.OfType<Znode>().Select(static key => XElement.Parse(Encoding.UTF8.GetString(key.Data.Span)))];
+            while (true)
+            {
+                ZnodeChildren names = await client.GetChildrenAsync(path);
+                IReadOnlyList<Znode?> znodes = await client.GetManyAsync([.. names.Names.Select(name => path / name)]);
+
+                // ZooKeeper 3.5 has no atomic read. During a deletion, it could return a revoked key without its revocation.
+                if (znodes.All(static znode => znode is not null))
+                    return [.. znodes.Select(static znode => new StoredElement(znode!))];
+            }
         }
         catch (ZnodeNotFoundException)
         {
             return [];
+        }
+    }
+
+    private async Task<bool> TryDeleteAsync(Znode znode)
+    {
+        while (true)
+        {
+            try
+            {
+                // A znode that another instance has already deleted counts as a success.
+                await client.DeleteAsync(znode.Path, znode.Stat.Version);
+                return true;
+            }
+            catch (OutcomeUnknownException)
+            {
+                // The next attempt deletes the znode or finds it missing.
+            }
+            catch (CoordinationException e)
+            {
+                LogDeletionFailed(logger, znode.Path, e);
+                return false;
+            }
         }
     }
 
@@ -65,12 +110,21 @@ internal sealed class ZnodeXmlRepository(ICoordinationClient client, ZnodePath p
             }
             catch (OutcomeUnknownException)
             {
-                // Made or not: the next attempt finds it, or makes it.
+                // The next attempt creates the znode or finds that it exists.
             }
             catch (ZnodeExistsException)
             {
                 return true;
             }
         }
+    }
+
+    private sealed class StoredElement(Znode znode) : IDeletableElement
+    {
+        public Znode Znode { get; } = znode;
+
+        public XElement Element { get; } = XElement.Parse(Encoding.UTF8.GetString(znode.Data.Span));
+
+        public int? DeletionOrder { get; set; }
     }
 }

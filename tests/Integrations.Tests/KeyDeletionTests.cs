@@ -1,0 +1,146 @@
+using System.Security.Cryptography;
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using NSubstitute;
+
+namespace Coordination.Integrations.Tests;
+
+/// <summary>Deletes Data Protection keys through ASP.NET Core's key manager.</summary>
+public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<ServerFixture>
+{
+    private const string Keys = "/data-protection/keys";
+
+    private readonly string _chroot = ServerFixture.NewChroot();
+
+    [Fact]
+    public async Task Chosen_keys_are_deleted_with_their_revocations()
+    {
+        await using ServiceProvider app = Start();
+        XmlKeyManager manager = Manager(app);
+        Assert.True(manager.CanDeleteKeys);
+        Assert.True(manager.DeleteKeys(static _ => true));
+        Guid deleted = NewRevokedKey(manager);
+        Guid kept = NewRevokedKey(manager);
+
+        Assert.True(manager.DeleteKeys(key => key.KeyId == deleted));
+
+        Assert.Equal([$"key-{kept}", $"revocation-{kept}"], await NamesAsync(app));
+        Assert.True(Assert.Single(manager.GetAllKeys()).IsRevoked);
+    }
+
+    [Fact]
+    public async Task A_failed_deletion_is_logged_and_keeps_the_revocation()
+    {
+        ILogger logger = Substitute.For<ILogger>();
+        logger.IsEnabled(default).ReturnsForAnyArgs(true);
+        ILoggerFactory loggers = Substitute.For<ILoggerFactory>();
+        loggers.CreateLogger("Coordination.DataProtection").Returns(logger);
+        await using ServiceProvider app = Start(configure: services => services.AddSingleton(loggers));
+        XmlKeyManager manager = Manager(app);
+        Guid key = NewRevokedKey(manager);
+        await app.GetRequiredService<ICoordinationClient>().CreateAsync($"{Keys}/key-{key}/obstacle");
+
+        Assert.False(manager.DeleteKeys(static _ => true));
+
+        Assert.True(Assert.Single(manager.GetAllKeys()).IsRevoked);
+        Assert.Contains(logger.ReceivedCalls(), static call => call.GetArguments().OfType<ZnodeNotEmptyException>().Any());
+    }
+
+    [Fact]
+    public async Task The_deletion_order_decides_and_not_the_names()
+    {
+        await using ServiceProvider app = Start();
+        ICoordinationClient client = app.GetRequiredService<ICoordinationClient>();
+        XmlKeyManager manager = Manager(app);
+        Guid key = NewRevokedKey(manager);
+        foreach (string name in (string[])["a", "z"])
+            await client.CreateAsync($"{Keys}/{name}", (await client.TryGetAsync($"{Keys}/revocation-{key}"))!.Data);
+        await client.CreateAsync($"{Keys}/key-{key}/obstacle");
+
+        Assert.False(manager.DeleteKeys(static _ => true));
+
+        Assert.Equal(["a", $"key-{key}", $"revocation-{key}", "z"], await NamesAsync(app));
+    }
+
+    [Fact]
+    public async Task Two_instances_can_delete_the_same_key_and_a_key_created_meanwhile_stays()
+    {
+        await using ServiceProvider first = Start();
+        await using ServiceProvider second = Start();
+        NewRevokedKey(Manager(first));
+        Guid created = default;
+
+        Assert.True(Manager(first).DeleteKeys(_ =>
+        {
+            Assert.True(Manager(second).DeleteKeys(static _ => true));
+            created = NewKey(Manager(second));
+            return true;
+        }));
+
+        Assert.Equal([$"key-{created}"], await NamesAsync(first));
+    }
+
+    [Fact]
+    public async Task A_deletion_whose_reply_is_lost_succeeds()
+    {
+        await using EmbeddedLink link = fixture.Server.OpenLink();
+        await using ServiceProvider app = Start(link.ConnectionString);
+        NewRevokedKey(Manager(app));
+        Task lost = link.LoseNextReplyAsync();
+
+        Assert.True(Manager(app).DeleteKeys(static _ => true));
+
+        await lost.WaitAsync(ServerFixture.Patience);
+        Assert.Empty(await NamesAsync(app));
+    }
+
+    [Fact]
+    public async Task A_running_instance_uses_a_deleted_key_until_it_reloads_its_keys()
+    {
+        await using ServiceProvider running = Start();
+        IDataProtector protector = running.GetDataProtector("cookies");
+        string cookie = protector.Protect("basket");
+        await using ServiceProvider admin = Start();
+
+        Assert.True(Manager(admin).DeleteKeys(static _ => true));
+
+        Assert.Equal("basket", protector.Unprotect(cookie));
+        Assert.Throws<CryptographicException>(() => admin.GetDataProtector("cookies").Unprotect(cookie));
+
+        // Creating a key expires the instance's cache, which it then reloads in the background.
+        NewKey(Manager(running));
+        await Eventually.HoldsAsync(
+            () => Record.Exception(() => protector.Unprotect(cookie)) is CryptographicException,
+            ServerFixture.Patience,
+            static () => "the deleted key is still in use");
+    }
+
+    /// <summary>The class has the members of <see cref="IDeletableKeyManager"/>, but ASP.NET Core 10 does not declare the interface.</summary>
+    private static XmlKeyManager Manager(ServiceProvider app) => (XmlKeyManager)app.GetRequiredService<IKeyManager>();
+
+    private static Guid NewKey(IKeyManager manager) => manager.CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(90)).KeyId;
+
+    private static Guid NewRevokedKey(IKeyManager manager)
+    {
+        Guid key = NewKey(manager);
+        manager.RevokeKey(key);
+        return key;
+    }
+
+    private static async Task<string[]> NamesAsync(ServiceProvider app) =>
+        [.. (await app.GetRequiredService<ICoordinationClient>().GetChildrenAsync(Keys)).Names.Order(StringComparer.Ordinal)];
+
+    private ServiceProvider Start(string? server = null, Action<IServiceCollection>? configure = null)
+    {
+        var services = new ServiceCollection();
+        services.AddLogging();
+        services.AddCoordination(ServerFixture.Options((server ?? fixture.Server.ConnectionString) + _chroot)).PersistDataProtectionKeys();
+        configure?.Invoke(services);
+        return services.BuildServiceProvider();
+    }
+}
