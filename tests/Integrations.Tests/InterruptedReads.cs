@@ -5,24 +5,32 @@ using NSubstitute;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>Lets a test write at an exact point of a read that takes several requests.</summary>
+/// <summary>Creates clients that forward reads, and let a test write at an exact point of a read that takes several requests.</summary>
 internal static class InterruptedReads
 {
-    /// <summary>Returns a client that forwards reads, and runs <paramref name="write"/> before the given <c>GetManyAsync</c> call.</summary>
-    [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "The calls only configure the substitute.")]
+    /// <summary>Runs <paramref name="write"/> before the <c>GetManyAsync</c> call with the given number.</summary>
     public static ICoordinationClient Wrap(ICoordinationClient real, int beforeRequest, Func<Task> write)
     {
         int requests = 0;
-        ICoordinationClient client = Substitute.For<ICoordinationClient>();
-        client.GetChildrenAsync(default).ReturnsForAnyArgs(call => real.GetChildrenAsync(call.Arg<ZnodePath>()));
-        client.GetManyAsync([]).ReturnsForAnyArgs(call => GetManyAsync(call.Arg<IReadOnlyList<ZnodePath>>()));
-        return client;
-
-        async ValueTask<IReadOnlyList<Znode?>> GetManyAsync(IReadOnlyList<ZnodePath> paths)
+        return Forward(real, async paths =>
         {
             if (Interlocked.Increment(ref requests) == beforeRequest)
                 await write();
             return await real.GetManyAsync(paths);
-        }
+        });
+    }
+
+    /// <summary>Passes the result of every <c>GetManyAsync</c> call through <paramref name="change"/>.</summary>
+    public static ICoordinationClient Wrap(ICoordinationClient real, Func<IReadOnlyList<Znode?>, IReadOnlyList<Znode?>> change) =>
+        Forward(real, async paths => change(await real.GetManyAsync(paths)));
+
+    [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "The calls only configure the substitute.")]
+    private static ICoordinationClient Forward(
+        ICoordinationClient real, Func<IReadOnlyList<ZnodePath>, ValueTask<IReadOnlyList<Znode?>>> getMany)
+    {
+        ICoordinationClient client = Substitute.For<ICoordinationClient>();
+        client.GetChildrenAsync(default).ReturnsForAnyArgs(call => real.GetChildrenAsync(call.Arg<ZnodePath>()));
+        client.GetManyAsync([]).ReturnsForAnyArgs(call => getMany(call.Arg<IReadOnlyList<ZnodePath>>()));
+        return client;
     }
 }

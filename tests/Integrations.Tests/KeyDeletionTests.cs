@@ -86,6 +86,23 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
+    public async Task A_read_that_is_not_atomic_never_returns_a_key_without_its_revocation()
+    {
+        await using ServiceProvider admin = Start();
+        NewRevokedKey(Manager(admin));
+
+        // As with ZooKeeper 3.5, the key is read before the deletion and its revocation after it.
+        ICoordinationClient torn = InterruptedReads.Wrap(admin.GetRequiredService<ICoordinationClient>(), znodes =>
+        {
+            Assert.True(Manager(admin).DeleteKeys(static _ => true));
+            return [.. znodes.Select(static znode => znode!.Path.Name.StartsWith("key-", StringComparison.Ordinal) ? znode : null)];
+        });
+        await using ServiceProvider reader = Start(configure: services => services.AddSingleton(torn));
+
+        Assert.Empty(Manager(reader).GetAllKeys());
+    }
+
+    [Fact]
     public async Task A_deletion_whose_reply_is_lost_succeeds()
     {
         await using EmbeddedLink link = fixture.Server.OpenLink();
@@ -123,9 +140,9 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     /// <summary>The class has the members of <see cref="IDeletableKeyManager"/>, but ASP.NET Core 10 does not declare the interface.</summary>
     private static XmlKeyManager Manager(ServiceProvider app) => (XmlKeyManager)app.GetRequiredService<IKeyManager>();
 
-    private static Guid NewKey(IKeyManager manager) => manager.CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(90)).KeyId;
+    private static Guid NewKey(XmlKeyManager manager) => manager.CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(90)).KeyId;
 
-    private static Guid NewRevokedKey(IKeyManager manager)
+    private static Guid NewRevokedKey(XmlKeyManager manager)
     {
         Guid key = NewKey(manager);
         manager.RevokeKey(key);

@@ -79,7 +79,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
         MembershipEntry entry = Assert.Single((await _table.ReadAllAsync()).Members).Item1;
 
         Assert.Equal(("old", SiloStatus.Dead, Start, DateTimeKind.Utc), (entry.SiloName, entry.Status, entry.IAmAliveTime, entry.StartTime.Kind));
-        await _table.CleanupDefunctSiloEntriesAsync(Start.AddDays(1));
+        await _table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(Start).AddDays(1));
         Assert.Equal(["notes"], (await _client.GetChildrenAsync("/shop")).Names);
     }
 
@@ -207,7 +207,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
         await LosingReplyAsync(async () => Assert.True(await table.InsertRowAsync(Entry(1), new TableVersion(1, "0"))));
         await LosingReplyAsync(async () => Assert.True(await table.UpdateRowAsync(Entry(1, SiloStatus.Dead), "0", new TableVersion(2, "1"))));
         await LosingReplyAsync(() => table.UpdateIAmAliveAsync(Entry(1, heartbeatHours: 1)));
-        await LosingReplyAsync(() => table.CleanupDefunctSiloEntriesAsync(Start.AddDays(1)));
+        await LosingReplyAsync(() => table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(Start).AddDays(1)));
 
         MembershipTableData all = await table.ReadAllAsync();
         Assert.Equal((2, 0), (all.Version.Version, all.Members.Count));

@@ -53,7 +53,8 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
         Assert.Null(await recipes.CreateLock("orders/7%").TryAcquireAsync());
         Assert.Null(await recipes.CreateReaderWriterLock("prices").TryAcquireReadLockAsync());
         Assert.Null(await recipes.CreateSemaphore("seats", 1).TryAcquireAsync());
-        Assert.Null(await new CoordinationDistributedSynchronizationProvider(_second, new() { BasePath = "/mutexes" }).TryAcquireLockAsync("orders/7%"));
+        var withoutContainer = new CoordinationDistributedSynchronizationProvider(_second, new() { BasePath = "/mutexes" });
+        Assert.Null(await withoutContainer.TryAcquireLockAsync("orders/7%"));
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using Orleans.Placement;
+
 namespace Coordination.OrleansSilo;
 
 /// <summary>A grain that reports where it runs.</summary>
@@ -6,6 +8,8 @@ public interface ILocationGrain : IGrainWithIntegerKey
     Task<int> GetProcessIdAsync();
 }
 
+/// <summary>Random placement puts grains on every silo, whatever its load.</summary>
+[RandomPlacement]
 public sealed class LocationGrain : Grain, ILocationGrain
 {
     public Task<int> GetProcessIdAsync() => Task.FromResult(Environment.ProcessId);
