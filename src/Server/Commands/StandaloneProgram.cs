@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Runtime.InteropServices;
 using Coordination.Server.Configuration;
 using Coordination.Server.Diagnostics;
@@ -7,6 +8,14 @@ using Coordination.Server.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Commands;
+
+/// <summary>What a server in the foreground starts from.</summary>
+/// <param name="File">The configuration file, if one is given.</param>
+/// <param name="Definitions">Arguments of the form <c>-Dname=value</c>.</param>
+/// <param name="Variables">The environment variables.</param>
+/// <param name="Listening">Called once the server's ports are open.</param>
+internal sealed record ServeRequest(
+    string? File, IReadOnlyList<string> Definitions, IDictionary Variables, Action<ServerHost, CoordinationServerOptions>? Listening = null);
 
 /// <summary>The server executable. It reads its configuration, serves in the foreground and exits with an <see cref="ExitCode"/>.</summary>
 internal static class StandaloneProgram
@@ -20,7 +29,7 @@ internal static class StandaloneProgram
         using LineLoggers loggers = new(Console.OpenStandardOutput(), TimeProvider.System);
         try
         {
-            return await ServeAsync(file, definitions, loggers);
+            return await ServeAsync(new(file, definitions, Environment.GetEnvironmentVariables()), loggers, CancellationToken.None);
         }
         catch (Exception e)
         {
@@ -30,14 +39,17 @@ internal static class StandaloneProgram
         }
     }
 
-    private static async Task<int> ServeAsync(string? file, IReadOnlyList<string> definitions, LineLoggers loggers)
+    /// <summary>Runs until a signal, cancellation or a failure. If the server cannot start, pass the exception to <see cref="ExitCode.Of"/>.</summary>
+    /// <returns>One of <see cref="ExitCode"/>.</returns>
+    public static async Task<int> ServeAsync(ServeRequest request, LineLoggers loggers, CancellationToken stop)
     {
         // Register first, so that a signal during a long recovery is not lost.
         TaskCompletionSource signal = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
+        await using CancellationTokenRegistration cancel = stop.Register(() => signal.TrySetResult());
 
-        ServerConfiguration configuration = ServerConfiguration.Read(file, definitions, Environment.GetEnvironmentVariables());
+        ServerConfiguration configuration = ServerConfiguration.Read(request.File, request.Definitions, request.Variables);
         ServerLog log = new(loggers.CreateLogger("Coordination.Server"), new MonotonicClock(TimeProvider.System));
         foreach (string warning in configuration.Warnings)
             log.Configuration(warning);
@@ -58,6 +70,7 @@ internal static class StandaloneProgram
         }
 
         await using ServerHost server = await start;
+        request.Listening?.Invoke(server, configuration.Options);
         using CancellationTokenSource ending = new();
         _ = new MemoryTrimmer(() => server.EndedConnections, surroundings.Time).RunAsync(ending.Token);
         Task ended = await Task.WhenAny(signal.Task, server.Faulted);

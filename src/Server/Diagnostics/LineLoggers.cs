@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
@@ -39,6 +40,9 @@ internal sealed class LineLoggers : ILoggerFactory
         _thread.Start();
     }
 
+    /// <summary>Whether each message is a JSON object instead of text.</summary>
+    public bool AsJson { get; init; }
+
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => new LineLogger(
         this, categoryName, categoryName.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal) ? LogLevel.Warning : LogLevel.Information);
@@ -46,6 +50,17 @@ internal sealed class LineLoggers : ILoggerFactory
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException(
         "This logger factory writes only to standard output and does not support providers.");
+
+    /// <summary>Writes text as it is, in order with the messages. It is never dropped.</summary>
+    public void WriteLine(string text)
+    {
+        lock (_gate)
+        {
+            _waiting.Append(text).Append('\n');
+            _lines++;
+            Monitor.PulseAll(_gate);
+        }
+    }
 
     /// <summary>Writes the waiting lines and ends the thread. It gives up after a timeout if the output is not being read.</summary>
     public void Dispose()
@@ -79,11 +94,26 @@ internal sealed class LineLoggers : ILoggerFactory
 
     private void Append(LogLevel level, string category, EventId id, string message, Exception? exception)
     {
+        if (AsJson)
+        {
+            AppendJson(level, category, id, exception is null ? message : $"{message} {exception}");
+            return;
+        }
+
         _waiting.Append(CultureInfo.InvariantCulture, $"{_time.GetUtcNow():yyyy-MM-dd HH:mm:ss.fff} {NameOf(level)}: {category}[{id.Id}] ");
         _waiting.Append(OneLine(message));
         if (exception is not null)
             _waiting.Append(' ').Append(OneLine(exception.ToString()));
         _waiting.Append('\n');
+    }
+
+    private void AppendJson(LogLevel level, string category, EventId id, string message)
+    {
+        // Encoding to UTF-8 first replaces unpaired surrogates, which the JSON encoder rejects.
+        JsonEncodedText text = JsonEncodedText.Encode(Encoding.UTF8.GetBytes(message));
+        _waiting.Append(CultureInfo.InvariantCulture, $$"""{"kind":"log","time":"{{_time.GetUtcNow().UtcDateTime:O}}","level":"{{level}}",""");
+        _waiting.Append(CultureInfo.InvariantCulture, $"\"category\":\"{JsonEncodedText.Encode(category)}\",\"eventId\":{id.Id},");
+        _waiting.Append("\"message\":\"").Append(text.Value).Append("\"}\n");
     }
 
     private static string OneLine(string text) => text.ReplaceLineEndings(" ");

@@ -27,7 +27,10 @@ public sealed class AdminSecurityTests : IDisposable
         await using TestServer server = await TestServer.StartAsync(options);
         AdminCommand[] guarded = [.. AdminCommands.All.Where(static command => command.IsProtected)];
         Assert.Equal(
-            ["connection_stat_reset", "observer_connection_stat_reset", "restore", "set_trace_mask", "snapshot", "stat_reset"],
+            [
+                "connection_stat_reset", "observer_connection_stat_reset", "restore", "set_trace_mask", "snapshot", "stat_reset",
+                "transfer_leadership",
+            ],
             guarded.Select(static command => command.Name));
 
         (string? Header, int Status)[] callers =

@@ -7,7 +7,7 @@ namespace Coordination.Server.Admin;
 internal static class MntrCommand
 {
     public static string Write(ServerStatus status, SystemStatistics system) => string.Concat(
-        from pair in Flatten(status, system.OpenDescriptors, system.MaxDescriptors)
+        from pair in Flatten(status, system.OpenDescriptors, system.MaxDescriptors).Concat(Space(system))
         select string.Create(CultureInfo.InvariantCulture, $"zk_{pair.Name}\t{(pair.Value is double fraction ? Format(fraction) : pair.Value)}\n"));
 
     /// <summary>The keys without their prefix. A value is a string, a long, or a double that is printed with a decimal point.</summary>
@@ -17,6 +17,9 @@ internal static class MntrCommand
         .Append(("max_file_descriptor_count", maxFiles));
 
     public static string Format(double fraction) => fraction.ToString("0.0#####", CultureInfo.InvariantCulture);
+
+    private static (string Name, object? Value)[] Space(SystemStatistics system) =>
+        system.Space is { } space ? [("disk_free_bytes", space.Free), ("disk_total_bytes", space.Total)] : [];
 
     private static IEnumerable<(string Name, object? Value)> Flatten(Metric metric)
     {

@@ -1,3 +1,5 @@
+using Coordination.Server.Storage;
+
 namespace Coordination.Server.Admin;
 
 /// <summary>What commands report about the disk and the process. It is collected outside the event loop, because either can be slow.</summary>
@@ -8,16 +10,32 @@ namespace Coordination.Server.Admin;
 /// <param name="Error">Why the collection failed. If it is set, the numbers are meaningless.</param>
 internal sealed record SystemStatistics(long DataBytes, long LogBytes, long OpenDescriptors, long MaxDescriptors, string? Error = null)
 {
+    /// <summary>The fuller of the file systems with the snapshots and the log, or null if the system does not report it.</summary>
+    public DiskSpace? Space { get; init; }
+
     public static SystemStatistics Gather(CommandContext facts)
     {
         try
         {
             (long data, long log) = facts.MeasureDirectories();
-            return new SystemStatistics(data, log, DescriptorCount.Open(), DescriptorCount.Max());
+            return new SystemStatistics(data, log, DescriptorCount.Open(), DescriptorCount.Max()) { Space = FindSpace(facts) };
         }
         catch (Exception e) when (FourLetterCommands.IsSystemError(e))
         {
             return new SystemStatistics(0, 0, 0, 0, e.Message);
+        }
+    }
+
+    private static DiskSpace? FindSpace(CommandContext facts)
+    {
+        try
+        {
+            (DiskSpace data, DiskSpace log) = (PhysicalDisk.Instance.Space(facts.SnapshotDirectory), PhysicalDisk.Instance.Space(facts.LogDirectory));
+            return data.Free <= log.Free ? data : log;
+        }
+        catch (Exception e) when (FourLetterCommands.IsSystemError(e))
+        {
+            return null;
         }
     }
 }

@@ -12,7 +12,7 @@ namespace Coordination.Server.Admin;
 
 /// <summary>One command of the AdminServer.</summary>
 /// <param name="Names">The primary name, then its aliases.</param>
-/// <param name="Run">Returns the fields of the reply. Null for the commands of <see cref="BackupCommands"/>.</param>
+/// <param name="Run">Returns the fields of the reply. Null for <see cref="BackupCommands"/> and <see cref="TransferCommand"/>.</param>
 internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? Run)
 {
     public string Name => Names[0];
@@ -40,7 +40,7 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
 internal sealed record CommandCall(
     CommandContext Server, ServerStatus Status, SystemStatistics? Disk, IQueryCollection Query, ClientTraffic? Traffic = null);
 
-/// <summary>The commands of Apache ZooKeeper 3.9's AdminServer, with its names and JSON fields.</summary>
+/// <summary>The commands of Apache ZooKeeper 3.9's AdminServer, with its names and JSON fields, and leadership transfer.</summary>
 internal static class AdminCommands
 {
     public static IReadOnlyList<AdminCommand> All { get; } =
@@ -74,6 +74,7 @@ internal static class AdminCommands
             RunsOnLoop = true,
         },
         new(["system_properties", "sysp"], SystemProperties) { NeedsQuorum = false },
+        new([TransferCommand.Name], null) { IsProtected = true, Method = "POST" },
         new(["voting_view"], AdminEnsembleCommands.VotingView) { RunsOnLoop = true },
         new(["watch_summary", "wchs"], AdminListings.WatchSummary) { RunsOnLoop = true },
         new(["watches", "wchc"], AdminListings.WatchesBySession) { RunsOnLoop = true },

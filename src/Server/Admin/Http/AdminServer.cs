@@ -103,6 +103,12 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     private async Task ExecuteAsync(HttpContext context, AdminCommand command, ServerStatus status)
     {
+        if (command.Name == TransferCommand.Name)
+        {
+            await new TransferCommand(server, loop).RunAsync(context);
+            return;
+        }
+
         if (command.Run is not { } run)
         {
             await (command.Method == HttpMethods.Post ? backups.RestoreAsync(context) : backups.SnapshotAsync(context));

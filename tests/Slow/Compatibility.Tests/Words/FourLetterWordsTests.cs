@@ -94,7 +94,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
         Assert.Equal(
             [
                 "zk_ready", "zk_memory_tree_bytes", "zk_memory_tree_limit_bytes", "zk_memory_rejected_writes", "zk_unread_bytes",
-                "zk_disk_rejected_writes", "zk_fsync_threshold_exceed_count",
+                "zk_disk_rejected_writes", "zk_fsync_threshold_exceed_count", "zk_disk_free_bytes", "zk_disk_total_bytes",
             ],
             ours.Keys.Except(theirs.Keys));
     }

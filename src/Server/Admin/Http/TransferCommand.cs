@@ -1,0 +1,99 @@
+using System.Diagnostics;
+using System.Globalization;
+using Coordination.Protocol;
+using Coordination.Server.Runtime;
+using Microsoft.AspNetCore.Http;
+
+namespace Coordination.Server.Admin;
+
+/// <summary>
+/// Moves leadership and reports the outcome. Only a leader can name its successor, so a follower that receives the command first asks for
+/// the leadership itself. The caller's credentials therefore never leave this server.
+/// </summary>
+internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
+{
+    public const string Name = "transfer_leadership";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>A leader abandons a transfer after <c>syncLimit</c>. The margin is for the successor to start serving.</summary>
+    private TimeSpan Limit => (server.Options.TickTime * server.Options.Ensemble.SyncLimit) + AdminServer.Timeout;
+
+    public async Task RunAsync(HttpContext context)
+    {
+        CancellationToken cancellationToken = context.RequestAborted;
+        if (await ReadAsync(cancellationToken) is not { } before)
+        {
+            await JsonReply.SendErrorAsync(context, 409, Name, "This server is standalone, so it has no leadership to transfer");
+            return;
+        }
+
+        long? target = null;
+        if ((string?)context.Request.Query["to"] is { } text)
+        {
+            if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) || before.Members.WeightOf(id) == 0)
+            {
+                IEnumerable<long> voters = before.Members.Members.Select(static member => member.Id).Where(voter => before.Members.WeightOf(voter) > 0);
+                await JsonReply.SendErrorAsync(context, 400, Name, $"The new leader must be a voting member: {string.Join(", ", voters)}");
+                return;
+            }
+
+            target = id;
+        }
+
+        string? failure = target == before.Leader ? null : await MoveAsync(before, target, cancellationToken);
+        View after = (await ReadAsync(cancellationToken))!;
+        await JsonReply.SendAsync(
+            context, failure is null ? 200 : 409, Name,
+            ("previous_leader_id", before.Leader), ("leader_id", after.Leader), ("command", Name), ("error", failure));
+    }
+
+    /// <returns>Why the transfer failed, or null.</returns>
+    private async Task<string?> MoveAsync(View before, long? target, CancellationToken cancellationToken)
+    {
+        if (before.Leader != before.Own)
+        {
+            if (before.Members.WeightOf(before.Own) == 0)
+                return "This member does not vote. Send the command to a voting member";
+            if (!await OnLoopAsync(() => server.Ensemble!.TryAskForLeadership(), cancellationToken))
+                return "The leader is an Apache ZooKeeper server, which cannot transfer leadership, or an election is in progress";
+            if (!await WaitUntilLeadingAsync(cancellationToken))
+                return "The leader did not transfer leadership in time. Its log has the reason";
+            if (target is null || target == before.Own)
+                return null;
+        }
+
+        HandOverOutcome outcome = await Task.Run(() => loop.HandOverAsync(target, Limit), cancellationToken).WaitAsync(Limit * 2, cancellationToken);
+        return outcome switch
+        {
+            { Successor: { } successor } when target is null || successor == target => null,
+            { Successor: { } successor } => $"The members held an election, and member {successor} won it",
+            { Refusal: { } refusal } when target is not null => $"Member {target} cannot take over: {refusal}",
+            { Refusal: not null } => "No follower can take over. One must be connected and up to date, and none may be an Apache server",
+            _ => "No other member took over in time",
+        };
+    }
+
+    private async Task<bool> WaitUntilLeadingAsync(CancellationToken cancellationToken)
+    {
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < Limit; await Task.Delay(PollInterval, cancellationToken))
+        {
+            if (await OnLoopAsync(() => server.IsServing && server.Ensemble!.MayPropose, cancellationToken))
+                return true;
+        }
+
+        return false;
+    }
+
+    private Task<View?> ReadAsync(CancellationToken cancellationToken) => OnLoopAsync(
+        () => server.Ensemble is { } peer
+            ? new View(peer.Options.Sid, peer.Status.State == PeerState.Looking ? null : peer.Status.Leader, peer.Membership.Committed)
+            : null,
+        cancellationToken);
+
+    /// <summary>Posts from another thread, because the posting thread can end up running the loop and would miss its timeout.</summary>
+    private Task<T> OnLoopAsync<T>(Func<T> call, CancellationToken cancellationToken) =>
+        Task.Run(() => loop.CallAsync((_, _) => call()), cancellationToken).WaitAsync(AdminServer.Timeout, cancellationToken);
+
+    private sealed record View(long Own, long? Leader, QuorumConfiguration Members);
+}
