@@ -2,9 +2,16 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The commands of this area.</summary>
+/// <summary>The commands that examine and change a running ensemble.</summary>
 internal static class EnsembleCommands
 {
     /// <summary>Creates the commands, in the order in which the help lists them.</summary>
-    public static IEnumerable<Command> All() => [];
+    public static IEnumerable<Command> All() =>
+    [
+        new StatusCommand(),
+        new DoctorCommand(),
+        new TransferCommand(),
+        new CommandGroup(
+            "members", "List, add or remove the members of an ensemble.", new ListMembersCommand(), new AddMemberCommand(), new RemoveMemberCommand()),
+    ];
 }

@@ -1,10 +1,21 @@
 using System.CommandLine;
+using Coordination.Server.Commands;
 
 namespace Coordination.Cli.Servers;
 
-/// <summary>The commands of this area.</summary>
+/// <summary>The commands that create, run and examine a server on this machine.</summary>
 internal static class ServerCommands
 {
     /// <summary>Creates the commands, in the order in which the help lists them.</summary>
-    public static IEnumerable<Command> All() => [];
+    public static IEnumerable<Command> All() =>
+    [
+        new ServeCommand(),
+        new InitCommand(),
+        new DataFileCommand(
+            "verify", "Check a data directory, a log or a snapshot for damage.", VerifyCommand.Run,
+            "coordination verify /var/lib/coordination", "coordination verify data --log-dir /mnt/log --json"),
+        new DataFileCommand(
+            "dump", "Print the content of a data directory, a log or a snapshot.", DumpCommand.Run,
+            "coordination dump /var/lib/coordination", "coordination dump data/version-2/log.1 --json"),
+    ];
 }

@@ -1,0 +1,76 @@
+using System.CommandLine;
+using Coordination.Client;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Checks an ensemble for common faults and risks, and says what to do about each.</summary>
+internal sealed class DoctorCommand : CliCommand
+{
+    private readonly Option<bool> _strict = new("--strict") { Description = "Also fail on warnings." };
+    private readonly Option<int> _maxZnodes = new("--max-znodes")
+    {
+        Description = "How many znodes to check for size. 0 skips that check.",
+        HelpName = "count",
+        DefaultValueFactory = static _ => 100_000,
+    };
+
+    public DoctorCommand()
+        : base("doctor", "Check an ensemble for faults and risks, and say what to do.", "coordination doctor", "coordination doctor --strict --json")
+    {
+        Add(_strict);
+        Add(_maxZnodes);
+    }
+
+    public override string Remarks => "The command changes nothing and ignores a chroot. The exit code is 27 after an error, and 20 if no server answers.";
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        if (call.Get(_maxZnodes) < 0)
+            throw CliException.Usage("--max-znodes must be 0 or more.");
+
+        (EnsembleStatus status, List<Finding> found) = await ExamineAsync(call, cancellationToken);
+        Finding[] findings = [.. found.OrderByDescending(static finding => finding.Severity)];
+        int errors = findings.Count(static finding => finding.Severity == Severity.Error);
+        int warnings = findings.Count(static finding => finding.Severity == Severity.Warning);
+        string summary = $"Checked {Formats.Count(status.Servers.Count, "server")}: {Formats.Count(errors, "error")}, {Formats.Count(warnings, "warning")}.";
+        call.Output.Result(
+            new { Errors = errors, Warnings = warnings, Findings = findings },
+            findings.SelectMany(static finding => new[] { $"{finding.Severity.ToString().ToLowerInvariant(),-8} {finding.Message}", $"{"",-8} {finding.Advice}", "" })
+                .Append(summary));
+        return status.Servers.All(static server => server.Role == ServerRole.Unreachable) ? ExitCodes.CannotConnect
+            : errors > 0 || (warnings > 0 && call.Get(_strict)) ? ExitCodes.CheckFailed
+            : ExitCodes.Success;
+    }
+
+    private async Task<(EnsembleStatus Status, List<Finding> Findings)> ExamineAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
+
+        // The whole connection string is validated before its chroot is dropped.
+        await ClientSettings.CreateClient(options).DisposeAsync();
+        options.ConnectionString = options.ConnectionString.Split('/')[0];
+        await using CoordinationClient client = ClientSettings.CreateClient(options);
+        using ProgressLine progress = call.Output.Progress("Checking");
+        EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeMetrics = true }, cancellationToken);
+        List<Finding> findings =
+        [
+            .. EnsembleChecks.Run(status), .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
+            .. SecurityChecks.Certificates(status, options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
+        ];
+        if (!status.HasQuorum)
+            return (status, findings);
+
+        try
+        {
+            await client.ConnectAsync(cancellationToken);
+            findings.AddRange(await SecurityChecks.RootAclAsync(client, options, status, cancellationToken));
+            findings.AddRange(await ZnodeChecks.RunAsync(client, call.Get(_maxZnodes), progress, cancellationToken));
+        }
+        catch (CoordinationException e)
+        {
+            findings.Add(new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}", "Check the credentials and the servers' logs."));
+        }
+
+        return (status, findings);
+    }
+}

@@ -1,0 +1,59 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>The checks of <c>doctor</c> that compare servers.</summary>
+internal static class EnsembleChecks
+{
+    public static IEnumerable<Finding> Run(EnsembleStatus status)
+    {
+        EnsembleServer[] answering = [.. status.Servers.Where(static server => server.Role != ServerRole.Unreachable)];
+        if (answering.Length > 0 && !status.HasQuorum)
+        {
+            yield return new(Severity.Error, "quorum", "No server is part of a quorum, so writes fail.",
+                "Start a majority of the voters, and check that they reach each other's quorum and election ports.");
+        }
+
+        if (Array.Find(answering, static server => server.Role == ServerRole.Standalone) is { } alone)
+        {
+            yield return answering.Length > 1
+                ? new(Severity.Error, "standalone", $"{alone.Address} is standalone, so it shares no data or locks with the other servers.",
+                    "Give all servers the same member list, or list only one address of this server in the connection string.")
+                : new(Severity.Note, "standalone", "The server is standalone: it has the only copy of the data, and clients wait while it is down.",
+                    "For production, run three members. 'coordination init' creates their files.");
+        }
+
+        if (answering.Select(static server => server.Version).OfType<string>().Distinct(StringComparer.Ordinal).ToArray() is [_, _, ..] versions)
+        {
+            yield return new(Severity.Warning, "versions", $"The servers run different versions: {string.Join(", ", versions)}.",
+                "Finish the rolling upgrade. Some features work only when all members have them.");
+        }
+
+        foreach (Finding finding in status.Configuration is { } configuration ? Members(status, configuration) : [])
+            yield return finding;
+    }
+
+    private static IEnumerable<Finding> Members(EnsembleStatus status, QuorumConfiguration configuration)
+    {
+        if (Membership.VoterAdvice(configuration) is { } problem)
+            yield return new(Severity.Warning, "voters", problem, "Use three or five voters. Change them with 'coordination members'.");
+
+        QuorumMember[] voters = [.. configuration.Members.Where(static member => member.IsParticipant)];
+        if (voters.GroupBy(static voter => voter.Addresses[0].Host, StringComparer.OrdinalIgnoreCase)
+            .FirstOrDefault(host => host.Count() > 1 && host.Count() * 2 >= voters.Length) is { } shared)
+        {
+            yield return new(Severity.Note, "hosts", $"{shared.Count()} of {voters.Length} voters run on {shared.Key}, so its failure stops the ensemble.",
+                "For production, give each voter its own machine.");
+        }
+
+        if (status.Leader is { } leader && ServerChecks.Metric(leader, "synced_followers") is { } synced && synced < voters.Length - 1)
+        {
+            yield return new(Severity.Warning, "followers", $"The leader has {synced} of {voters.Length - 1} voting followers up to date.",
+                "Bring the others back before you restart any member.");
+        }
+
+        foreach (QuorumMember member in StatusCommand.NotAsked(status))
+            yield return new(Severity.Note, "skipped", $"Member {member.Id} on {member.Addresses[0].Host} was not checked.", "Add its client address to --server.");
+    }
+}

@@ -1,0 +1,21 @@
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>How urgent a finding is.</summary>
+internal enum Severity
+{
+    /// <summary>A fact to know, or a check that could not run.</summary>
+    Note,
+
+    /// <summary>The ensemble works, but is at risk.</summary>
+    Warning,
+
+    /// <summary>Something is broken, or is about to break.</summary>
+    Error,
+}
+
+/// <summary>One result of <c>doctor</c>.</summary>
+/// <param name="Severity">How urgent it is.</param>
+/// <param name="Check">The stable name of the check, for scripts.</param>
+/// <param name="Message">What was found.</param>
+/// <param name="Advice">What to do.</param>
+internal sealed record Finding(Severity Severity, string Check, string Message, string Advice);

@@ -1,0 +1,126 @@
+using System.CommandLine;
+using System.Globalization;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Shows the member list.</summary>
+internal sealed class ListMembersCommand() : CliCommand("list", "Show the members and their addresses.", "coordination members list")
+{
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        Membership.Show(call, await Membership.ReadAsync(await call.ConnectAsync(cancellationToken), cancellationToken));
+        return ExitCodes.Success;
+    }
+}
+
+/// <summary>Adds a member, or changes one's addresses or role.</summary>
+internal sealed class AddMemberCommand : CliCommand
+{
+    private readonly Argument<string> _member = new("member")
+    {
+        Description = "ID=HOST:QUORUM_PORT:ELECTION_PORT, or the member's whole server.N line from zoo.cfg.",
+    };
+
+    private readonly Option<int?> _clientPort = new("--client-port") { Description = "The member's plain-text client port. Omit it if there is only TLS." };
+    private readonly Option<bool> _observer = new("--observer") { Description = "Add a member that does not vote." };
+    private readonly Option<bool> _replace = new("--replace") { Description = "Change the addresses or the role of an existing member." };
+
+    public AddMemberCommand()
+        : base(
+            "add", "Add a member to a running ensemble.",
+            "coordination members add 4=zk4.example:2888:3888 --client-port 2181", "coordination members add 5=zk5.example:2888:3888 --observer")
+    {
+        Add(_member);
+        Add(_clientPort);
+        Add(_observer);
+        Add(_replace);
+    }
+
+    public override string Remarks => """
+        Start the new server first, with a member list that has the current members and itself.
+        The ensemble needs reconfigEnabled=true, and you need write permission on /zookeeper/config, which the superuser has.
+        """;
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        QuorumMember joining = Parse(call);
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
+        if (joining.Equals(current.Find(joining.Id)))
+        {
+            call.Output.Note($"Member {joining.Id} is already in the ensemble.");
+            Membership.Show(call, current);
+            return ExitCodes.Success;
+        }
+
+        QuorumMember[] others = [.. current.Members.Where(member => member.Id != joining.Id)];
+        if (current.Find(joining.Id) is { } existing && !call.Get(_replace))
+            throw new CliException(ExitCodes.Conflict, $"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace.");
+        if (Array.Find(others, other => Listeners(other).Intersect(Listeners(joining)).Any()) is { } clash)
+            throw new CliException(ExitCodes.Conflict, $"Member {clash.Id} already uses one of these addresses: {clash}.");
+        if (joining.ClientAddress is null && current.Members.All(static member => member.ClientAddress is not null))
+            throw CliException.Usage("The other members list a client port, so this one needs one too. Pass --client-port.");
+
+        await Membership.ChangeAsync(call, client, current, [.. others, joining], cancellationToken);
+        return ExitCodes.Success;
+    }
+
+    private static IEnumerable<HostPort> Listeners(QuorumMember member) => member.Addresses
+        .SelectMany(address => new[] { address.QuorumPort, address.ElectionPort, member.ClientAddress?.Port }.OfType<int>()
+            .Select(port => new HostPort(address.Host.ToLowerInvariant(), port)));
+
+    private QuorumMember Parse(Invocation call)
+    {
+        string text = call.Get(_member).Trim();
+        string line = text.StartsWith("server.", StringComparison.Ordinal) ? text["server.".Length..] : text;
+        try
+        {
+            if (line.Split('=', 2, StringSplitOptions.TrimEntries) is not [var number, var addresses]
+                || !long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out long id))
+            {
+                throw new FormatException("it does not start with the member's id and '='");
+            }
+
+            // In the request, a comma separates members.
+            if (addresses.Any(static c => c is ',' or '\\' || char.IsWhiteSpace(c)))
+                throw new FormatException("it contains a comma, a backslash or a space");
+
+            QuorumMember member = QuorumMember.Parse(id, call.Get(_clientPort) is { } port ? $"{addresses.Split(';')[0]};{port}" : addresses);
+            return call.Get(_observer) ? new(id, QuorumRole.Observer, member.Addresses, member.ClientAddress) : member;
+        }
+        catch (FormatException e)
+        {
+            throw CliException.Usage($"'{text}' is not a member: {e.Message.TrimEnd('.')}. Write it as 4=zk4.example:2888:3888.", e);
+        }
+    }
+}
+
+/// <summary>Removes a member.</summary>
+internal sealed class RemoveMemberCommand : CliCommand
+{
+    private readonly Argument<long> _id = new("id") { Description = "The member's id." };
+
+    public RemoveMemberCommand()
+        : base("remove", "Remove a member from a running ensemble.", "coordination members remove 4") => Add(_id);
+
+    public override string Remarks => "The server keeps following the leader, without a vote, until you stop it.";
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        long id = call.Get(_id);
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
+        if (current.Find(id) is null)
+            throw new CliException(ExitCodes.NotFound, $"There is no member {id}. The members are {string.Join(", ", current.Members.Select(static m => m.Id))}.");
+
+        QuorumMember[] others = [.. current.Members.Where(member => member.Id != id)];
+        if (!Array.Exists(others, static member => member.IsParticipant))
+            throw new CliException(ExitCodes.Rejected, $"Member {id} is the last voter, so it cannot be removed.");
+
+        await Membership.ChangeAsync(call, client, current, others, cancellationToken);
+        call.Output.Note($"Removed member {id}. You can now stop it.");
+        return ExitCodes.Success;
+    }
+}

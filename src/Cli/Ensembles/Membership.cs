@@ -1,0 +1,92 @@
+using System.Globalization;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Reads, changes and shows the member list for the <c>members</c> commands.</summary>
+internal static class Membership
+{
+    /// <summary>Reads the current list, and throws if the server is standalone.</summary>
+    public static async Task<QuorumConfiguration> ReadAsync(ICoordinationClient client, CancellationToken cancellationToken)
+    {
+        await client.SyncAsync(ZnodePath.Root, cancellationToken);
+        return await client.GetConfigAsync(cancellationToken)
+            ?? throw new CliException(ExitCodes.Rejected, "The server is standalone, so it has no members.");
+    }
+
+    /// <summary>Replaces the list, unless another change came first, and shows the result.</summary>
+    public static async Task ChangeAsync(
+        Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members, CancellationToken cancellationToken)
+    {
+        if (current.IsHierarchical)
+            throw new CliException(ExitCodes.Rejected, "The ensemble uses groups. Change them together with the members, with the SDK's ReconfigureAsync.");
+
+        // Servers accept a member without a plain-text client port only in a complete list.
+        var wanted = new QuorumConfiguration(members, current.Version);
+        QuorumConfiguration result;
+        try
+        {
+            result = await client.ReconfigureAsync(new() { Members = wanted, ExpectedVersion = current.Version }, cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.ConnectionLoss)
+        {
+            // A change that replaces the leader can close the connection after it has been committed.
+            result = await ReadAsync(client, cancellationToken);
+            if (!result.HasSameMembers(wanted))
+                throw;
+        }
+        catch (CoordinationException e) when (Explain(e.Code) is { } reason)
+        {
+            throw new CliException(CliException.CodeOf(e.Code), $"The members were not changed. {reason}", e);
+        }
+
+        Show(call, result);
+        if (VoterAdvice(result) is { } advice)
+            call.Output.Warning(advice);
+    }
+
+    public static void Show(Invocation call, QuorumConfiguration configuration)
+    {
+        var members = configuration.Members.Select(static member => new
+        {
+            member.Id,
+            Role = member.IsParticipant ? "voter" : "observer",
+            member.Addresses[0].Host,
+            member.Addresses[0].QuorumPort,
+            member.Addresses[0].ElectionPort,
+            ClientAddress = member.ClientAddress?.ToString(),
+        });
+        if (call.Json)
+        {
+            call.Output.Json(new { Version = Formats.Hex(configuration.Version), Members = members });
+            return;
+        }
+
+        call.Output.Table(
+            ["ID", "ROLE", "HOST", "QUORUM PORT", "ELECTION PORT", "CLIENT ADDRESS"],
+            members.Select(static IReadOnlyList<string?> (member) =>
+                [Text(member.Id), member.Role, member.Host, Text(member.QuorumPort), Text(member.ElectionPort), member.ClientAddress ?? "-"]));
+    }
+
+    /// <summary>Says what is wrong with the number of voters, or returns null.</summary>
+    public static string? VoterAdvice(QuorumConfiguration configuration) => configuration.Members.Count(static member => member.IsParticipant) switch
+    {
+        _ when configuration.IsHierarchical => null,
+        < 3 and var voters => $"An ensemble of {Formats.Count(voters, "voter")} stops when one fails.",
+        var voters when voters % 2 == 0 => $"{voters} voters tolerate no more failures than {voters - 1}.",
+        _ => null,
+    };
+
+    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private static string? Explain(ErrorCode code) => code switch
+    {
+        ErrorCode.ReconfigDisabled => "Set reconfigEnabled=true on every member, and restart them one at a time.",
+        ErrorCode.NoAuth => "This needs write permission on /zookeeper/config. Authenticate as the superuser.",
+        ErrorCode.NewConfigNoQuorum => "A majority of the new members is not following the leader. Start them first, and check 'coordination status'.",
+        ErrorCode.ReconfigInProgress or ErrorCode.BadVersion => "Another change came first. Check 'coordination members list', and try again.",
+        ErrorCode.BadArguments => "The server rejected the new list. Without standaloneEnabled=false, an ensemble needs at least two voters.",
+        _ => null,
+    };
+}

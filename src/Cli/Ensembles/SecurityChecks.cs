@@ -1,0 +1,113 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Cli.Servers;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>The checks of <c>doctor</c> for certificates, encryption and the ACL of the root.</summary>
+internal static class SecurityChecks
+{
+    private const Permissions Changes = Permissions.Write | Permissions.Create | Permissions.Delete | Permissions.Admin;
+
+    public static IEnumerable<Finding> Certificates(EnsembleStatus status, TlsOptions tls, DateTimeOffset now)
+    {
+        List<(string Name, DateTimeOffset? Expiry)> certificates =
+            [.. status.Servers.Select(static server => ($"The certificate of {server.Address}", server.CertificateExpiry))];
+        if (tls.Enabled)
+        {
+            SslClientAuthenticationOptions files = AdminHttp.ReadTls(tls);
+            if (files.ClientCertificateContext is { } own)
+                certificates.Add(($"The client certificate {tls.CertificateFile}", ExpiryOf(own.TargetCertificate)));
+
+            // A bundle may hold retired roots, so only the one that lasts longest counts.
+            if (files.CertificateChainPolicy is { } trust)
+                certificates.Add(($"The certificate authority in {tls.AuthoritiesFile}", trust.CustomTrustStore.Max(ExpiryOf)));
+        }
+
+        return from certificate in certificates
+               where certificate.Expiry < now.AddDays(30)
+               let date = certificate.Expiry!.Value.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)
+               select new Finding(
+                   certificate.Expiry < now.AddDays(7) ? Severity.Error : Severity.Warning, "certificate",
+                   $"{certificate.Name} {(certificate.Expiry < now ? "expired" : "expires")} on {date}.",
+                   "Issue a new certificate and replace the file. Servers with client.certReload=true load it without a restart.");
+    }
+
+    public static IEnumerable<Finding> Encryption(EnsembleStatus status, TlsOptions tls)
+    {
+        if (!tls.Enabled && status.Servers.Any(static server =>
+            server.Problem is null && HostPort.TryParse(server.Address, out HostPort address) && !EnsemblePlan.IsLoopback(address.Host)))
+        {
+            yield return new(Severity.Warning, "encryption", "The servers accept clients without TLS, so data and passwords cross the network unencrypted.",
+                "Set secureClientPort, move the clients to it, and remove clientPort.");
+        }
+
+        if (tls.Enabled && PlainMember(status) is { } member)
+        {
+            yield return new(Severity.Warning, "encryption", $"Member {member.Id} also accepts clients without TLS, on {member.ClientAddress}.",
+                "Remove the client address from the member list once all clients use TLS.");
+        }
+    }
+
+    public static async Task<Finding[]> RootAclAsync(
+        ICoordinationClient client, CoordinationOptions options, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        ZnodeAcl acl;
+        try
+        {
+            acl = await client.GetAclAsync(ZnodePath.Root, cancellationToken);
+        }
+        catch (AccessDeniedException)
+        {
+            return [new(Severity.Note, "skipped", "The ACL of / was not checked, because this identity may not read it.", "Run the check as the superuser.")];
+        }
+
+        if (!acl.Entries.Any(static entry => entry.Scheme == "world" && (entry.Permissions & Changes) != 0))
+            return [];
+
+        return (options.Tls.Enabled && PlainMember(status) is not null) || await AdmitsAnonymousClientsAsync(options, cancellationToken)
+            ? [new(Severity.Warning, "root-acl", "Any client can change / without authenticating, and so create or delete top-level znodes.",
+                "Set up a superuser, then restrict the ACL of / with 'coordination acl', or require client certificates.")]
+            : [new(Severity.Note, "root-acl", "Clients must authenticate, and each one that does can change /.",
+                "To keep applications apart, give / and their znodes ACLs with 'coordination acl'.")];
+    }
+
+    private static DateTimeOffset ExpiryOf(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());
+
+    private static QuorumMember? PlainMember(EnsembleStatus status) =>
+        status.Configuration?.Members.FirstOrDefault(static member => member.ClientAddress is not null);
+
+    /// <summary>Tries one read without the certificate and the credentials.</summary>
+    private static async Task<bool> AdmitsAnonymousClientsAsync(CoordinationOptions own, CancellationToken cancellationToken)
+    {
+        if (own is { Tls.CertificateFile: null, Credentials.Count: 0, Sasl.Mechanism: SaslMechanism.None })
+            return true;
+
+        await using var anonymous = new CoordinationClient(new()
+        {
+            ConnectionString = own.ConnectionString,
+            OperationTimeout = own.ConnectTimeout,
+            Tls = new() { Enabled = own.Tls.Enabled, AuthoritiesFile = own.Tls.AuthoritiesFile, ServerName = own.Tls.ServerName },
+        });
+        try
+        {
+            // A session would retry a rejected TLS handshake until its timeout. A status request fails at once.
+            if (own.Tls.Enabled && !(await anonymous.GetEnsembleStatusAsync(new() { Timeout = own.ConnectTimeout }, cancellationToken)).HasQuorum)
+                return false;
+            await anonymous.ExistsAsync(ZnodePath.Root, cancellationToken);
+            return true;
+        }
+        catch (AccessDeniedException)
+        {
+            // The client may not read the root, but it has a session.
+            return true;
+        }
+        catch (CoordinationException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using System.Globalization;
+using Coordination.Client;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>The checks of <c>doctor</c> that look at one server's status and metrics.</summary>
+internal static class ServerChecks
+{
+    // The servers answer at different moments, so a busy ensemble shows a lag of thousands without being behind.
+    private const long MaxLag = 10_000;
+    private const long GiB = 1L << 30;
+
+    private static readonly TimeSpan MaxAverageLatency = TimeSpan.FromMilliseconds(100);
+
+    public static IEnumerable<Finding> Run(EnsembleServer server)
+    {
+        string name = server.Address;
+        if (server.Role == ServerRole.Unreachable)
+        {
+            yield return new(Severity.Error, "reachability", $"{name} did not answer. {server.Problem}",
+                "Start the server, or check its address, the firewall and the TLS options.");
+        }
+
+        if (server.Role is ServerRole.NotServing or ServerRole.ReadOnly)
+        {
+            yield return new(Severity.Error, "serving", $"{name} is running, but has no leader.",
+                "Read its log. It may be loading data, or unable to reach the other members.");
+        }
+
+        if (server.Lag > MaxLag)
+        {
+            yield return new(Severity.Warning, "lag", $"{name} is {Formats.Count(server.Lag.Value, "transaction")} behind the leader.",
+                "Run the check again. If the lag stays, check the member's disk and network.");
+        }
+
+        if (server.AverageLatency > MaxAverageLatency)
+        {
+            yield return new(Severity.Warning, "latency", $"{name} takes {Formats.Duration(server.AverageLatency.Value)} on average to answer a request.",
+                "Check its CPU, and put dataLogDir on a fast disk of its own.");
+        }
+
+        foreach (Finding finding in Disk(server).Concat(Resources(server)))
+            yield return finding;
+    }
+
+    /// <summary>Names the checks that could not run, so that silence does not look like health.</summary>
+    public static IEnumerable<Finding> Skipped(EnsembleStatus status)
+    {
+        string Names(Func<EnsembleServer, bool> condition) =>
+            string.Join(", ", status.Servers.Where(server => server.Problem is null && condition(server)).Select(static server => server.Address));
+
+        if (Names(static server => server.Metrics.Count == 0) is [_, ..] silent)
+        {
+            yield return new(Severity.Note, "skipped", $"Disk space, memory and file descriptors were not checked on {silent}.",
+                "Add mntr to 4lw.commands.whitelist.");
+        }
+
+        if (Names(static server => server.Metrics.Count > 0 && Metric(server, "disk_free_bytes") is null) is [_, ..] older)
+            yield return new(Severity.Note, "skipped", $"Disk space is not reported by {older}.", "Check dataDir and dataLogDir on the host.");
+    }
+
+    public static long? Metric(EnsembleServer server, string name) =>
+        long.TryParse(server.Metrics.GetValueOrDefault($"zk_{name}"), NumberStyles.None, CultureInfo.InvariantCulture, out long value) ? value : null;
+
+    private static IEnumerable<Finding> Disk(EnsembleServer server)
+    {
+        if (Metric(server, "disk_free_bytes") is { } free && Metric(server, "disk_total_bytes") is { } total && free < Math.Min(total / 6, 10 * GiB))
+        {
+            // By default, the server rejects writes at half of the error's threshold.
+            yield return new(free < Math.Min(total / 10, 2 * GiB) ? Severity.Error : Severity.Warning, "disk",
+                $"{server.Address} has {Formats.Bytes(free)} of {Formats.Bytes(total)} of disk space left.",
+                "Free or add space, or lower coordination.retainHistoryInMinutes. A nearly full disk stops writes.");
+        }
+
+        if (Metric(server, "disk_rejected_writes") is > 0 and long rejected)
+        {
+            yield return new(Severity.Warning, "disk", $"{server.Address} has rejected {Formats.Count(rejected, "write")} because a disk was nearly full.",
+                "Free or add space on every member.");
+        }
+
+        if (Metric(server, "fsync_threshold_exceed_count") is > 0 and long slow)
+        {
+            yield return new(Severity.Warning, "fsync", $"{server.Address} has had {Formats.Count(slow, "slow fsync")}.",
+                "Put dataLogDir on a fast disk of its own.");
+        }
+
+        if (Metric(server, "digest_mismatches_count") > 0)
+        {
+            yield return new(Severity.Error, "digest", $"The tree on {server.Address} has not matched its recorded digest.",
+                "Read its log, and run 'coordination verify' on its data directory.");
+        }
+    }
+
+    private static IEnumerable<Finding> Resources(EnsembleServer server)
+    {
+        if (NearLimit(server, "memory_tree_bytes", "memory_tree_limit_bytes") is { } memory)
+        {
+            yield return new(Severity.Warning, "memory", $"The znodes on {server.Address} use {memory}% of their memory limit.",
+                "Delete znodes, or give the server more memory. At the limit, it rejects writes that add data.");
+        }
+
+        if (NearLimit(server, "open_file_descriptor_count", "max_file_descriptor_count") is { } files)
+        {
+            yield return new(Severity.Warning, "descriptors", $"{server.Address} uses {files}% of its file descriptors.",
+                "Raise the limit (LimitNOFILE in systemd), or find the clients that leak connections.");
+        }
+    }
+
+    /// <summary>The usage in percent, if it is 80 or more.</summary>
+    private static int? NearLimit(EnsembleServer server, string usage, string limit) =>
+        Metric(server, usage) is { } used && Metric(server, limit) is > 0 and long max && used >= 0.8 * max ? (int)(100.0 * used / max) : null;
+}

@@ -1,0 +1,86 @@
+using System.Globalization;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Shows every server's role, zxid, lag and latency in one table.</summary>
+internal sealed class StatusCommand()
+    : CliCommand("status", "Show the role, zxid, lag and latency of every server.", "coordination status --server zk1:2181,zk2:2181,zk3:2181")
+{
+    public override string Remarks => """
+        Lag is the number of transactions that a server is behind the leader. Latency is its average and longest time to answer a request.
+        --connect-timeout limits the wait for each server. The exit code is 27 without a quorum, and 20 if no server answers.
+        """;
+
+    /// <summary>The members that the connection string lacks, and whose client addresses are unknown.</summary>
+    public static IEnumerable<QuorumMember> NotAsked(EnsembleStatus status) => status.Servers.All(static server => server.Id is not null)
+        ? status.Configuration?.Members.Where(member => status.Servers.All(server => server.Id != member.Id)) ?? []
+        : [];
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
+        await using CoordinationClient client = ClientSettings.CreateClient(options);
+        EnsembleStatus status;
+        using (call.Output.Progress("Asking the servers"))
+            status = await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout }, cancellationToken);
+
+        if (call.Json)
+        {
+            call.Output.Json(new { status.HasQuorum, Leader = status.Leader?.Address, LeaderId = status.Leader?.Id, Servers = status.Servers.Select(ToJson) });
+        }
+        else
+        {
+            call.Output.Table(["ID", "SERVER", "ROLE", "ZXID", "LAG", "LATENCY", "CONNS", "ZNODES"], status.Servers.Select(ToRow));
+            foreach (EnsembleServer server in status.Servers.Where(static server => server.Problem is not null))
+                call.Output.Warning($"{server.Address}: {server.Problem}");
+        }
+
+        foreach (QuorumMember member in NotAsked(status))
+            call.Output.Note($"Member {member.Id} on {member.Addresses[0].Host} is not shown. Add its client address to --server.");
+        if (status.Servers.All(static server => server.Role == ServerRole.Unreachable))
+            throw new CliException(ExitCodes.CannotConnect, "No server answered. Check the addresses and the TLS options, and that the servers are running.");
+        return status.HasQuorum
+            ? ExitCodes.Success
+            : throw new CliException(ExitCodes.CheckFailed, "No server is part of a quorum. A majority of the voters must be running and reach each other.");
+    }
+
+    private static object ToJson(EnsembleServer server) => new
+    {
+        server.Id,
+        server.Address,
+        server.Role,
+        Zxid = server.Zxid?.ToString(),
+        server.Lag,
+        AverageLatencyMs = server.AverageLatency?.TotalMilliseconds,
+        MaxLatencyMs = server.MaxLatency?.TotalMilliseconds,
+        RoundTripMs = server.RoundTrip?.TotalMilliseconds,
+        server.Connections,
+        server.OutstandingRequests,
+        Znodes = server.ZnodeCount,
+        server.Version,
+        server.Problem,
+    };
+
+    private static IReadOnlyList<string?> ToRow(EnsembleServer server) =>
+    [
+        Number(server.Id),
+        server.Address,
+        server.Role switch
+        {
+            ServerRole.NotServing => "not serving",
+            ServerRole.ReadOnly => "read-only",
+            var role => role.ToString().ToLowerInvariant(),
+        },
+        server.Zxid?.ToString() ?? "-",
+        Number(server.Lag),
+        server is { AverageLatency: { } average, MaxLatency: { } max }
+            ? string.Create(CultureInfo.InvariantCulture, $"{average.TotalMilliseconds:0.0}/{max.TotalMilliseconds:0} ms")
+            : "-",
+        Number(server.Connections),
+        Number(server.ZnodeCount),
+    ];
+
+    private static string Number(long? value) => value?.ToString(CultureInfo.InvariantCulture) ?? "-";
+}

@@ -1,0 +1,82 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Coordination.Cli.Servers;
+
+/// <summary>A new certificate authority that issues PEM certificates with P-256 keys.</summary>
+internal sealed class CertificateAuthority : IDisposable
+{
+    /// <summary>The longest validity that macOS accepts for a server certificate.</summary>
+    public const int CertificateDays = 825;
+
+    private const string ServerUse = "1.3.6.1.5.5.7.3.1";
+    private const string ClientUse = "1.3.6.1.5.5.7.3.2";
+
+    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly X509Certificate2 _root;
+
+    // Machines whose clocks are behind must accept the certificates too.
+    private readonly DateTimeOffset _start = DateTimeOffset.UtcNow.AddDays(-1);
+
+    public CertificateAuthority(string name)
+    {
+        // The suffix keeps the roots of two ensembles apart in one trust store.
+        var request = new CertificateRequest($"CN={name} {RandomNumberGenerator.GetHexString(8)}", _key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        _root = request.CreateSelfSigned(_start, _start.AddYears(10));
+    }
+
+    /// <summary>When the issued certificates expire.</summary>
+    public DateTimeOffset CertificateExpiry => _start.AddDays(CertificateDays);
+
+    /// <summary>The root certificate, for trust stores.</summary>
+    public string RootPem => _root.ExportCertificatePem() + "\n";
+
+    /// <summary>The root certificate and its private key.</summary>
+    public string SecretPem => RootPem + _key.ExportPkcs8PrivateKeyPem() + "\n";
+
+    /// <summary>Returns a certificate and its private key. Without hosts, it can only identify a client.</summary>
+    public string Issue(string subject, params IReadOnlyCollection<string> hosts)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        OidCollection uses = [new Oid(ClientUse)];
+        if (hosts.Count > 0)
+        {
+            uses.Add(new Oid(ServerUse));
+            request.CertificateExtensions.Add(AlternativeNames(hosts));
+        }
+
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(uses, critical: false));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_root, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        using X509Certificate2 certificate = request.Create(_root, _start, CertificateExpiry, RandomNumberGenerator.GetBytes(16));
+        return $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n";
+    }
+
+    public void Dispose()
+    {
+        _root.Dispose();
+        _key.Dispose();
+    }
+
+    private static X509Extension AlternativeNames(IEnumerable<string> hosts)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        foreach (string host in hosts)
+        {
+            if (IPAddress.TryParse(host, out IPAddress? address))
+                names.AddIpAddress(address);
+            else
+                names.AddDnsName(host);
+        }
+
+        return names.Build();
+    }
+}

@@ -1,0 +1,160 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Servers;
+
+/// <summary>
+/// Writes the files of a secure ensemble. One authority certifies the members and the administrator, and another the applications, so an
+/// application's certificate opens neither the quorum ports nor the AdminServer.
+/// </summary>
+internal static class EnsembleFiles
+{
+    public const string Context = "context.json";
+    public const string ApplicationSettings = "app/appsettings.json";
+
+    private const string Administrator = "CN=admin";
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+
+    /// <summary>Writes all files or none, and replaces nothing.</summary>
+    /// <returns>When the certificates expire.</returns>
+    public static DateTimeOffset Write(EnsemblePlan plan, string directory)
+    {
+        using var members = new CertificateAuthority("Coordination members");
+        using var clients = new CertificateAuthority("Coordination clients");
+        Dictionary<string, string> files = Compose(plan, directory, members, clients);
+        string[] entries = [.. files.Keys.Select(name => Path.Combine(directory, name.Split('/')[0])).Distinct(StringComparer.Ordinal)];
+        if ((File.Exists(directory) ? directory : Array.Find(entries, Path.Exists)) is { } existing)
+            throw new CliException(ExitCodes.Conflict, $"{existing} already exists, and init never overwrites. Choose another directory. Nothing was changed.");
+
+        List<string> written = [];
+        try
+        {
+            foreach ((string name, string text) in files)
+            {
+                string path = Path.Combine(directory, name);
+                CreateDirectory(Path.GetDirectoryName(path)!, written);
+                using FileStream file = PrivateFile.Create(path);
+                written.Add(path);
+                file.Write(Encoding.UTF8.GetBytes(text));
+                file.Flush(flushToDisk: true);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            written.Reverse();
+            written.ForEach(Delete);
+            throw new CliException(ExitCodes.DiskFailed, $"Cannot write the ensemble's files. {e.Message}", e);
+        }
+
+        return members.CertificateExpiry;
+    }
+
+    private static Dictionary<string, string> Compose(EnsemblePlan plan, string directory, CertificateAuthority members, CertificateAuthority clients)
+    {
+        var files = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            [Context] = ContextFile.Format(new() { Server = plan.ConnectionString, Admin = plan.AdminUrls, TlsCa = "ca.pem", TlsCert = "admin.pem" }),
+            ["ca.pem"] = members.RootPem,
+            ["admin.pem"] = members.Issue(Administrator),
+            ["authority/members.pem"] = members.SecretPem,
+            ["authority/clients.pem"] = clients.SecretPem,
+            ["app/ca.pem"] = members.RootPem,
+            ["app/app.pem"] = clients.Issue("CN=app"),
+            [ApplicationSettings] = SettingsOf(plan, Path.Combine(directory, "app")),
+        };
+        string secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n";
+        foreach (PlannedMember member in plan.Members)
+        {
+            string[] names = member.IsLoopback ? [.. new[] { member.Host, "localhost", "127.0.0.1", "::1" }.Distinct(StringComparer.Ordinal)] : [member.Host];
+            files[$"{member.Folder}/zoo.cfg"] = ConfigurationOf(member, plan);
+            files[$"{member.Folder}/member.pem"] = members.Issue($"CN={member.Folder}", names);
+            files[$"{member.Folder}/members-ca.pem"] = members.RootPem;
+            files[$"{member.Folder}/clients-ca.pem"] = clients.RootPem + members.RootPem;
+            files[$"{member.Folder}/secret"] = secret;
+            files[$"{member.Folder}/data/myid"] = $"{member.Id}\n";
+            files[$"{member.Folder}/data/initialize"] = "";
+        }
+
+        return files;
+    }
+
+    private static string SettingsOf(EnsemblePlan plan, string folder)
+    {
+        var tls = new { Enabled = true, AuthoritiesFile = Path.Combine(folder, "ca.pem"), CertificateFile = Path.Combine(folder, "app.pem") };
+        return JsonSerializer.Serialize(new { Coordination = new { plan.ConnectionString, Tls = tls } }, Indented) + "\n";
+    }
+
+    private static string ConfigurationOf(PlannedMember member, EnsemblePlan plan)
+    {
+        string keys = member.ConfigDirectory;
+        string Loopback(string key) => member.IsLoopback ? $"\n{key}={member.Host}" : "";
+        IEnumerable<string> servers = plan.Members.Select(static other =>
+            $"server.{other.Id}={new QuorumAddress(other.Host, other.Ports.Quorum, other.Ports.Election)}");
+        return $"""
+            # Member {member.Id} of {plan.Members.Count}. The server rewrites this file when the members change.
+            dataDir={member.DataDirectory}
+            tickTime=2000
+            initLimit=10
+            syncLimit=5
+
+            # A member that has lost its data does not vote. The file "initialize" in dataDir allows the first start.
+            db.autocreate=no
+
+            # One day of history for "coordination restore --to".
+            coordination.retainHistoryInMinutes=1440
+
+            # Clients need TLS and a certificate. There is no plain-text port.
+            secureClientPort={member.Ports.Client}{Loopback("secureClientPortAddress")}
+            ssl.keyStore.location={keys}/member.pem
+            ssl.trustStore.location={keys}/clients-ca.pem
+            ssl.clientAuth=need
+            client.certReload=true
+            enforce.auth.enabled=true
+            enforce.auth.schemes=x509
+            X509AuthenticationProvider.superUser={Administrator}
+            coordination.ensembleSecretFile={keys}/secret
+            4lw.commands.whitelist=srvr,ruok,mntr,conf
+
+            # The AdminServer admits only the administrator and the members.
+            admin.serverPort={member.Ports.Admin}{Loopback("admin.serverAddress")}
+            admin.forceHttps=true
+            admin.needClientAuth=true
+            admin.rateLimiterIntervalInMS=0
+
+            # Members authenticate each other with TLS.
+            sslQuorum=true
+            ssl.quorum.keyStore.location={keys}/member.pem
+            ssl.quorum.trustStore.location={keys}/members-ca.pem
+            sslQuorumReloadCertFiles=true
+            reconfigEnabled=true
+            standaloneEnabled=false
+            {string.Join('\n', servers)}
+
+            """;
+    }
+
+    private static void CreateDirectory(string path, List<string> created)
+    {
+        if (Directory.Exists(path))
+            return;
+        if (Path.GetDirectoryName(path) is { } parent)
+            CreateDirectory(parent, created);
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(path);
+        else
+            Directory.CreateDirectory(path, OwnerOnly);
+        created.Add(path);
+    }
+
+    private static void Delete(string path)
+    {
+        if (Directory.Exists(path))
+            Directory.Delete(path);
+        else
+            File.Delete(path);
+    }
+}

@@ -1,0 +1,108 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Coordination.Protocol;
+using Coordination.Server.Storage;
+
+namespace Coordination.Cli.Servers;
+
+/// <summary>Where one member of a new ensemble runs.</summary>
+/// <param name="Id">The member id.</param>
+/// <param name="Host">Its host name or IP address.</param>
+/// <param name="Ports">Its ports.</param>
+/// <param name="ConfigDirectory">The directory of its <c>zoo.cfg</c> and keys, on its host.</param>
+/// <param name="DataDirectory">Its data directory, on its host.</param>
+internal sealed record PlannedMember(int Id, string Host, PlannedPorts Ports, string ConfigDirectory, string DataDirectory)
+{
+    /// <summary>The folder that <c>init</c> writes for this member.</summary>
+    public string Folder => FolderOf(Id);
+
+    public bool IsLoopback => EnsemblePlan.IsLoopback(Host);
+
+    public static string FolderOf(int id) => $"member-{id}";
+}
+
+/// <summary>The ports of one member.</summary>
+internal readonly record struct PlannedPorts(int Client, int Quorum, int Election, int Admin);
+
+/// <summary>The members of a new ensemble, and the rules for the arguments that describe them.</summary>
+/// <param name="Members">The three members.</param>
+/// <param name="RunsInPlace">Whether the members run on this machine, from the folders that <c>init</c> writes.</param>
+internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool RunsInPlace)
+{
+    public const int Size = 3;
+
+    public string ConnectionString => string.Join(',', Members.Select(static member => new HostPort(member.Host, member.Ports.Client)));
+
+    public string AdminUrls => string.Join(',', Members.Select(static member => $"https://{new HostPort(member.Host, member.Ports.Admin)}"));
+
+    public static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
+
+    /// <summary>Returns three hosts: all the same, or all different.</summary>
+    public static string[] ParseHosts(string text)
+    {
+        string[] hosts = [.. Words(text).Select(ParseHost)];
+        hosts = hosts is [var only] ? [only, only, only] : hosts;
+        if (hosts.Length != Size || hosts.Distinct(StringComparer.Ordinal).Count() == 2)
+            throw CliException.Usage("--hosts needs three different hosts, such as zk1,zk2,zk3, or one name of this machine.");
+        return hosts.Any(IsLoopback) && !hosts.All(IsLoopback)
+            ? throw CliException.Usage("--hosts mixes a loopback address with other hosts, which cannot reach it. Use each machine's own name.")
+            : hosts;
+    }
+
+    /// <summary>Returns three ports. Members that share a host count up from a single port.</summary>
+    public static int[] ParsePorts(string option, string text, bool shareHost)
+    {
+        int[] ports = [.. Words(text).Select(static word => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int port) ? port : 0)];
+        ports = ports is [var first] ? [.. Enumerable.Range(0, Size).Select(i => shareHost ? first + i : first)] : ports;
+        return ports.Length == Size && Array.TrueForAll(ports, static port => port is > 0 and <= IPEndPoint.MaxPort)
+            ? ports
+            : throw CliException.Usage($"{option} needs one port, or three separated by commas, and each member's must be from 1 to 65535.");
+    }
+
+    /// <summary>Returns a path in the form that a <c>zoo.cfg</c> reads back unchanged.</summary>
+    public static string ConfigPath(string path)
+    {
+        string written = (OperatingSystem.IsWindows() ? path.Replace('\\', '/') : path).TrimEnd('/');
+        return written.Any(static c => c == '\\' || char.IsControl(c)) || EditedText.Bare(written, "#;!") != written
+            ? throw CliException.Usage(
+                $"A zoo.cfg cannot name the directory '{path}'. Choose one without backslashes, outer spaces, or a space before '#', ';' or '!'.")
+            : written;
+    }
+
+    /// <summary>Throws if two listeners would share a port.</summary>
+    public void RequireDistinctPorts()
+    {
+        HashSet<HostPort> used = [];
+        foreach ((_, string host, PlannedPorts ports, _, _) in Members)
+        {
+            foreach (int port in (int[])[ports.Client, ports.Quorum, ports.Election, ports.Admin])
+            {
+                if (!used.Add(new(host, port)))
+                    throw CliException.Usage($"Port {port} is used twice on {host}. Members on one host each take the next port, so leave room for three.");
+            }
+        }
+    }
+
+    private static string[] Words(string text) => text.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+
+    private static string ParseHost(string text)
+    {
+        string host = text is ['[', .. var inner, ']'] ? inner : text.TrimEnd('.');
+
+        // IPAddress also accepts a single number and a port after an IPv6 address.
+        if (IPAddress.TryParse(host, out IPAddress? ip))
+        {
+            bool isExact = ip.AddressFamily == AddressFamily.InterNetworkV6 ? !host.AsSpan().ContainsAny('[', '%') : ip.ToString() == host;
+            if (isExact && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any))
+                return ip.ToString();
+        }
+        else if (host.Length <= 253 && host.Split('.').All(static label =>
+            label.Length is > 0 and <= 63 && label[0] != '-' && label[^1] != '-' && label.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')))
+        {
+            return host.ToLowerInvariant();
+        }
+
+        throw CliException.Usage($"'{text}' is not an ASCII host name or an IP address that others can reach. Give ports with --client-port.");
+    }
+}

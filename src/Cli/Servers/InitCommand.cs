@@ -1,0 +1,134 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Coordination.Cli.Servers;
+
+/// <summary>Creates the files and certificates of a secure three-member ensemble.</summary>
+internal sealed class InitCommand : CliCommand
+{
+    private readonly Argument<string> _directory = new("directory")
+    {
+        Description = "Where to write the files.",
+        DefaultValueFactory = static _ => "ensemble",
+    };
+
+    private readonly Option<string> _hosts = Text("--hosts", "hosts", "The three members' hosts, separated by commas.", "127.0.0.1");
+    private readonly Option<string> _clientPort = Text("--client-port", "ports", "The TLS port for clients.", "2281");
+    private readonly Option<string> _quorumPort = Text("--quorum-port", "ports", "The port for replication.", "2888");
+    private readonly Option<string> _electionPort = Text("--election-port", "ports", "The port for elections.", "3888");
+    private readonly Option<string> _adminPort = Text("--admin-port", "ports", "The HTTPS port of the AdminServer.", "8443");
+    private readonly Option<string> _configDirectory =
+        Text("--config-dir", "directory", "With three hosts: where each keeps its zoo.cfg and keys.", "/etc/coordination");
+
+    private readonly Option<string> _dataDirectory =
+        Text("--data-dir", "directory", "With three hosts: where each keeps its data.", "/var/lib/coordination");
+
+    public InitCommand()
+        : base(
+            "init", "Create the files and certificates of a secure three-member ensemble.",
+            "coordination init", "coordination init production --hosts zk1.example,zk2.example,zk3.example",
+            "coordination init test --client-port 12281 --quorum-port 12888 --election-port 13888 --admin-port 18443")
+    {
+        Add(_directory);
+        foreach (Option option in (Option[])[_hosts, _clientPort, _quorumPort, _electionPort, _adminPort, _configDirectory, _dataDirectory])
+            Add(option);
+    }
+
+    public override string Remarks => """
+        By default, all three members run on this machine, on loopback. A port option takes one port or three.
+        Members that share a host count up from a single port. The command never overwrites a file.
+        """;
+
+    public override bool UsesConnection => false;
+
+    public override Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        string directory = Path.TrimEndingDirectorySeparator(call.ResolveFile(call.Get(_directory)));
+        EnsemblePlan plan = Plan(call, directory);
+        plan.RequireDistinctPorts();
+        DateTimeOffset expiry = EnsembleFiles.Write(plan, directory);
+        call.Output.Result(
+            new
+            {
+                Directory = directory,
+                plan.ConnectionString,
+                Admin = plan.AdminUrls,
+                Context = Path.Combine(directory, EnsembleFiles.Context),
+                ApplicationSettings = Path.GetFullPath(EnsembleFiles.ApplicationSettings, directory),
+                CertificateExpiry = Formats.Time(expiry),
+                Members = plan.Members.Select(member => new
+                {
+                    member.Id,
+                    member.Host,
+                    member.Ports,
+                    Configuration = Path.Combine(directory, member.Folder, "zoo.cfg"),
+                    member.DataDirectory,
+                }),
+            },
+            NextSteps(plan, directory, call.Terminal.WorkingDirectory, expiry));
+        return Task.FromResult(ExitCodes.Success);
+    }
+
+    private static Option<string> Text(string name, string helpName, string description, string value) =>
+        new(name) { Description = description, HelpName = helpName, DefaultValueFactory = _ => value };
+
+    private static IEnumerable<string> NextSteps(EnsemblePlan plan, string directory, string workingDirectory, DateTimeOffset expiry)
+    {
+        string Shown(string name) => Path.GetRelativePath(workingDirectory, Path.Combine(directory, name)) is [not ('.' or '-'), ..] relative
+            ? ShellWord.Quote(relative)
+            : ShellWord.Quote(Path.GetFullPath(name, directory));
+
+        yield return $"Created a secure ensemble of three members in {directory}.";
+        yield return "";
+        if (plan.RunsInPlace)
+        {
+            yield return "Start each member in its own terminal:";
+            foreach (PlannedMember member in plan.Members)
+                yield return $"  coordination serve {Shown($"{member.Folder}/zoo.cfg")}";
+        }
+        else
+        {
+            PlannedMember first = plan.Members[0];
+            yield return "Copy each member's files to its host. Keep their permissions, and give them to the server's user:";
+            foreach (PlannedMember member in plan.Members)
+                yield return $"  {member.Host}: the files in {Shown(member.Folder)} to {member.ConfigDirectory}, and those in its data folder to {member.DataDirectory}";
+            yield return "";
+            yield return "Start the member on each host:";
+            yield return $"  coordination serve {ShellWord.Quote($"{first.ConfigDirectory}/zoo.cfg")}";
+        }
+
+        yield return "";
+        yield return "Then check the ensemble as its administrator:";
+        yield return $"  coordination status --context {Shown(EnsembleFiles.Context)}";
+        yield return "";
+        yield return $"An application connects with the settings in {Shown(EnsembleFiles.ApplicationSettings)}.";
+        yield return string.Create(
+            CultureInfo.InvariantCulture, $"The certificates expire on {expiry:yyyy-MM-dd}. Keep {Shown("authority")} safe: its keys issue new ones.");
+    }
+
+    private EnsemblePlan Plan(Invocation call, string directory)
+    {
+        string[] hosts = EnsemblePlan.ParseHosts(call.Get(_hosts)!);
+        bool shareHost = hosts[0] == hosts[1];
+        bool inPlace = shareHost || EnsemblePlan.IsLoopback(hosts[0]);
+        if (inPlace && Array.Find([_configDirectory, _dataDirectory], option => call.Parsed.GetResult(option) is { Implicit: false }) is { } given)
+            throw CliException.Usage($"{given.Name} applies only to members on three other hosts. On this machine, each member runs from its folder.");
+
+        int[] Ports(Option<string> option) => EnsemblePlan.ParsePorts(option.Name, call.Get(option)!, shareHost);
+        string Remote(Option<string> option) => call.Get(option) is (['/', _, ..] or [_, ':', '/' or '\\', ..]) and var path
+            ? EnsemblePlan.ConfigPath(path.Replace('\\', '/'))
+            : throw CliException.Usage($"{option.Name} must be an absolute path on the members' hosts.");
+
+        (int[] client, int[] quorum, int[] election, int[] admin) = (Ports(_clientPort), Ports(_quorumPort), Ports(_electionPort), Ports(_adminPort));
+        return new(
+            [
+                .. hosts.Select((host, i) =>
+                {
+                    string keys = inPlace ? EnsemblePlan.ConfigPath(Path.Combine(directory, PlannedMember.FolderOf(i + 1))) : Remote(_configDirectory);
+                    return new PlannedMember(
+                        i + 1, host, new(client[i], quorum[i], election[i], admin[i]), keys, inPlace ? $"{keys}/data" : Remote(_dataDirectory));
+                }),
+            ],
+            inPlace);
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text.Json;
+using Coordination.Cli.Ensembles;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Tests.Ensembles;
+
+public sealed class DoctorTests
+{
+    private static readonly EnsembleServer Healthy = new() { Address = "zk1:2181", Id = 1, Role = ServerRole.Leader, Lag = 0, Version = "2" };
+
+    [Fact]
+    public async Task Doctor_finds_an_open_root_a_large_value_and_a_long_child_list()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await tool.Client.CreateAsync("/a/b/big", new byte[600_000], new() { CreateParents = true });
+        await tool.Client.CreateAsync("/queue");
+        IZnodeTransaction children = tool.Client.BeginTransaction();
+        for (int i = 0; i < 10_000; i++)
+            children.Create($"/queue/{i}");
+        await children.CommitAsync();
+
+        CommandResult strict = await tool.RunAsync("doctor", "--strict", "--json", "--server", tool.Server.ConnectionString + "/queue");
+        CommandResult limited = await tool.RunAsync("doctor", "--max-znodes", "2");
+
+        ILookup<string, JsonElement> findings = strict.Expect(ExitCodes.CheckFailed).Json.GetProperty("findings").EnumerateArray()
+            .ToLookup(static finding => finding.GetProperty("check").GetString()!);
+        Assert.Equal("warning", findings["root-acl"].Single().GetProperty("severity").GetString());
+        Assert.Contains("/a/b/big (585.9 KiB)", findings["large-znodes"].Single().GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains("/queue (10,000", findings["many-children"].Single().GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Empty(findings["skipped"]);
+        Assert.Contains("Raise --max-znodes", limited.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("disk Error", "disk_free_bytes=1000000000 disk_total_bytes=100000000000")]
+    [InlineData("disk Warning", "disk_free_bytes=5000000000 disk_total_bytes=100000000000")]
+    [InlineData("", "disk_free_bytes=50000000000 disk_total_bytes=1000000000000")]
+    [InlineData("disk Warning", "disk_rejected_writes=3")]
+    [InlineData("memory Warning", "memory_tree_bytes=81 memory_tree_limit_bytes=100")]
+    [InlineData("descriptors Warning", "open_file_descriptor_count=900 max_file_descriptor_count=1024")]
+    [InlineData("", "open_file_descriptor_count=-1 max_file_descriptor_count=-1")]
+    [InlineData("digest Error", "digest_mismatches_count=1")]
+    public void Metrics_past_a_threshold_are_findings(string expected, string metrics) =>
+        Assert.Equal(expected, Describe(ServerChecks.Run(Healthy with
+        {
+            Metrics = metrics.Split(' ').Select(static pair => pair.Split('=')).ToDictionary(static pair => $"zk_{pair[0]}", static pair => pair[1]),
+        })));
+
+    [Fact]
+    public void Lag_versions_and_an_even_number_of_voters_are_warnings()
+    {
+        EnsembleServer behind = Healthy with { Address = "zk2:2181", Id = 2, Role = ServerRole.Follower, Lag = 50_000, Version = "1" };
+        var status = new EnsembleStatus
+        {
+            Servers = [Healthy, behind, Healthy with { Id = 3, Role = ServerRole.Follower }],
+            Configuration = QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2"),
+        };
+
+        Assert.Equal("lag Warning", Describe(status.Servers.SelectMany(ServerChecks.Run)));
+        Assert.Equal("versions Warning, voters Warning, skipped Note", Describe(EnsembleChecks.Run(status)));
+        Assert.Equal("encryption Warning", Describe(SecurityChecks.Encryption(status, new())));
+        Assert.Equal("quorum Error", Describe(EnsembleChecks.Run(new() { Servers = [Healthy with { Role = ServerRole.NotServing }] })));
+    }
+
+    [Theory]
+    [InlineData(31, "")]
+    [InlineData(29, "certificate Warning")]
+    [InlineData(6, "certificate Error")]
+    public void A_certificate_is_reported_before_it_expires(int days, string expected) =>
+        Assert.Equal(expected, Describe(SecurityChecks.Certificates(
+            new() { Servers = [Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }] }, new(), DateTimeOffset.UnixEpoch)));
+
+    private static string Describe(IEnumerable<Finding> findings) =>
+        string.Join(", ", findings.Select(static finding => $"{finding.Check} {finding.Severity}"));
+}

@@ -1,0 +1,36 @@
+using System.Text.Json;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Ensembles;
+
+public sealed class StatusTests
+{
+    [Fact]
+    public async Task Status_has_one_row_for_each_server_and_the_reason_for_a_missing_answer()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        string stopped = $"127.0.0.1:{LoopbackPort.Free()}";
+
+        CommandResult table = await tool.SucceedAsync("status", "--server", $"{tool.Server.ConnectionString},{stopped}");
+        JsonElement json = (await tool.SucceedAsync("status", "--json")).Json;
+
+        Assert.Equal(3, table.Lines.Length);
+        Assert.Contains(table.Lines, static line => line.Contains(" standalone ", StringComparison.Ordinal));
+        Assert.Contains($"warning: {stopped}: ", table.Error, StringComparison.Ordinal);
+        Assert.Equal("standalone", json.GetProperty("servers")[0].GetProperty("role").GetString());
+        (await tool.RunAsync("status", "--server", stopped)).Expect(ExitCodes.CannotConnect, "No server answered");
+    }
+
+    [Fact]
+    public async Task A_standalone_server_has_no_members_and_mistakes_are_named()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+
+        (await tool.RunAsync("members", "list")).Expect(ExitCodes.Rejected, "standalone");
+        (await tool.RunAsync("members", "add", "zk4:2888:3888")).Expect(ExitCodes.Usage, "member's id");
+        (await tool.RunAsync("members", "add", "4=zk4:2888")).Expect(ExitCodes.Usage, "is not a member");
+        (await tool.RunAsync("members", "add", "4=a,server.5=b:1:2")).Expect(ExitCodes.Usage, "comma");
+        (await tool.RunAsync("transfer")).Expect(ExitCodes.Usage, "--admin");
+        (await tool.RunAsync("transfer", "--admin", $"127.0.0.1:{LoopbackPort.Free()}")).Expect(ExitCodes.CannotConnect, "Cannot reach");
+    }
+}

@@ -1,0 +1,33 @@
+using System.Text.Json;
+using Coordination.Cli.Tests;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Ensembles;
+
+/// <summary>Runs the ensemble commands with the waits that a busy machine needs.</summary>
+internal static class EnsembleTool
+{
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    /// <summary>Waits until <c>status</c> shows a leader and a number of serving members.</summary>
+    public static async Task<JsonElement> WaitForMembersAsync(this TestTool tool, int count, params string[] options)
+    {
+        CommandResult? last = null;
+        await Eventually.HoldsAsync(
+            async () => (last = await tool.RunAsync(["status", "--json", .. options])).ExitCode == ExitCodes.Success
+                && last.Json.GetProperty("servers").EnumerateArray().Count(static server =>
+                    server.GetProperty("lag").ValueKind == JsonValueKind.Number && server.GetProperty("id").ValueKind == JsonValueKind.Number) == count,
+            Limit, () => $"{last?.Error}\n{last?.Output}", TestContext.Current.CancellationToken);
+        return last!.Json;
+    }
+
+    /// <summary>Runs <c>transfer</c>. The AdminServer waits only 5 s for its event loop, so that one failure is retried.</summary>
+    public static async Task<CommandResult> TransferAsync(this TestTool tool, params string[] arguments)
+    {
+        CommandResult? last = null;
+        await Eventually.HoldsAsync(
+            async () => !(last = await tool.RunAsync(["transfer", .. arguments])).Error.Contains("did not respond within", StringComparison.Ordinal),
+            Limit, () => last!.Error, TestContext.Current.CancellationToken);
+        return last!;
+    }
+}

@@ -1,0 +1,96 @@
+using System.Text.Json;
+using Coordination.Cli.Tests;
+using Coordination.Client;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Cli.Slow.Tests.Ensembles;
+
+/// <summary>An ensemble from <c>init</c> is started and operated with the tool alone.</summary>
+public sealed class SecureEnsembleTests
+{
+    // A busy machine must not cause an election.
+    private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_administrator_operates_the_ensemble_and_other_clients_cannot()
+    {
+        await using var tool = new TestTool();
+        string Ports() => string.Join(',', LoopbackPort.Free(3));
+        JsonElement made = (await tool.SucceedAsync(
+            "init", "--client-port", Ports(), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports(), "--json")).Json;
+        RunningCommand[] members = [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady]))];
+        tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
+        long leader = (await tool.WaitForMembersAsync(3)).GetProperty("leaderId").GetInt64();
+        string[] admin = made.GetProperty("admin").GetString()!.Split(',');
+
+        await UseAsApplicationAsync(tool, made);
+        await TransferAsync(tool, leader, admin);
+        string report = (await tool.RunAsync("doctor")).Output;
+        Assert.Contains("Clients must authenticate", report, StringComparison.Ordinal);
+        Assert.DoesNotContain("not checked", report, StringComparison.Ordinal);
+        await ChangeMembersAsync(tool);
+
+        await members[0].InterruptAsync();
+        await members[1].InterruptAsync();
+        await Eventually.HoldsAsync(
+            async () => (await tool.RunAsync("status", "--connect-timeout", "2s")).ExitCode == ExitCodes.CheckFailed,
+            EnsembleTool.Limit, static () => "status still reports a quorum", Cancellation);
+
+        // The reconfigurations have rewritten zoo.cfg.
+        tool.Start(["serve", "ensemble/member-1/zoo.cfg", .. Steady]);
+        await tool.WaitForMembersAsync(2);
+        Assert.Equal("hello", (await tool.SucceedAsync("get", "/greeting")).Output);
+    }
+
+    private static async Task UseAsApplicationAsync(TestTool tool, JsonElement made)
+    {
+        CoordinationOptions options = new ConfigurationBuilder().AddJsonFile(made.GetProperty("applicationSettings").GetString()!).Build()
+            .GetSection("Coordination").Get<CoordinationOptions>()!;
+        options.OperationTimeout = options.ConnectTimeout = EnsembleTool.Limit;
+        await using (var application = new CoordinationClient(options))
+            await application.CreateAsync("/greeting", "hello"u8.ToArray(), cancellationToken: Cancellation);
+
+        options.Tls.CertificateFile = null;
+        options.OperationTimeout = TimeSpan.FromMilliseconds(500);
+        await using var anonymous = new CoordinationClient(options);
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await anonymous.CreateAsync("/x", cancellationToken: Cancellation));
+        Assert.False((await anonymous.GetEnsembleStatusAsync(new() { Timeout = EnsembleTool.Limit }, Cancellation)).HasQuorum);
+
+        (await tool.RunAsync("members", "remove", "3", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.AccessDenied, "superuser");
+        (await tool.RunAsync("transfer", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.CannotConnect);
+    }
+
+    private static async Task TransferAsync(TestTool tool, long leader, string[] admin)
+    {
+        (long next, long third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
+
+        // The only address is that of a follower that is not the target.
+        JsonElement moved = (await tool.TransferAsync($"{next}", "--admin", admin[third - 1], "--json")).Expect(ExitCodes.Success).Json;
+        Assert.Equal(next, moved.GetProperty("leader").GetInt64());
+        Assert.Equal(next, (await tool.WaitForMembersAsync(3)).GetProperty("leaderId").GetInt64());
+        Assert.Contains("already", (await tool.TransferAsync($"{next}")).Expect(ExitCodes.Success).Output, StringComparison.Ordinal);
+        (await tool.TransferAsync("9")).Expect(ExitCodes.Usage, "1, 2, 3");
+        (await tool.TransferAsync("--user", "guest", "--password-file", "ensemble/member-1/data/myid")).Expect(ExitCodes.AccessDenied);
+
+        moved = (await tool.TransferAsync("--json")).Expect(ExitCodes.Success).Json;
+        Assert.NotEqual(moved.GetProperty("previousLeader").GetInt64(), moved.GetProperty("leader").GetInt64());
+        Assert.Equal(moved.GetProperty("leader").GetInt64(), (await tool.WaitForMembersAsync(3)).GetProperty("leaderId").GetInt64());
+    }
+
+    private static async Task ChangeMembersAsync(TestTool tool)
+    {
+        JsonElement last = (await tool.SucceedAsync("members", "list", "--json")).Json.GetProperty("members")[2];
+        string addresses = $"127.0.0.1:{last.GetProperty("quorumPort")}:{last.GetProperty("electionPort")}";
+        (await tool.RunAsync("members", "remove", "7")).Expect(ExitCodes.NotFound, "1, 2, 3");
+        (await tool.RunAsync("members", "add", $"4={addresses}")).Expect(ExitCodes.Conflict, "Member 3 already uses");
+        (await tool.RunAsync("members", "add", $"3={addresses}", "--observer")).Expect(ExitCodes.Conflict, "--replace");
+
+        Assert.Equal(3, (await tool.RunAsync("members", "remove", "3")).Expect(ExitCodes.Success, "2 voters stops").Lines.Length);
+        await tool.WaitForMembersAsync(3);
+        Assert.Equal(4, (await tool.SucceedAsync("members", "add", $"server.3={addresses}")).Lines.Length);
+        await tool.WaitForMembersAsync(3);
+    }
+}
