@@ -7,16 +7,12 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class CoordinationHttpClientBuilderExtensions
 {
     /// <summary>
-    /// Without a limit a request would wait for a machine that lost its power until the system gives up, which takes minutes.
-    /// </summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-
-    /// <summary>
     /// Routes requests for <c>https+http://orders/...</c> to an instance of the service <c>orders</c>, using TLS if the instance supports
     /// it. If the instance is unreachable, the request goes to another one. Requires <c>AddServiceDirectory()</c>.
     /// </summary>
     /// <remarks>
-    /// <c>http://orders</c> and <c>https://orders</c> are also routed, unless the host contains a dot or has a port. The connect timeout is
+    /// <c>http://orders</c> and <c>https://orders</c> are also routed, unless the host contains a dot or has a port.
+    /// <c>http://_grpc.orders</c> is routed to the endpoint named <c>grpc</c>. The connect timeout is
     /// 5 seconds unless the primary handler sets <see cref="SocketsHttpHandler.ConnectTimeout"/>. A primary handler of another type must
     /// enforce its own connect timeout; otherwise, an unresponsive machine is not skipped. Add handlers that time out requests before this
     /// one. The options have the name of the HTTP client and are validated when the host starts. Calling this method again applies the
@@ -44,11 +40,7 @@ public static class CoordinationHttpClientBuilderExtensions
             Directory(services, serviceKey), services.OptionsNamed<ServicePickerOptions>(name), services.GetService<TimeProvider>() ?? TimeProvider.System));
 
         // After all that configures the client, so that it holds for a primary handler given later, and no setting is overridden.
-        builder.Services.PostConfigure<HttpClientFactoryOptions>(name, static o => o.HttpMessageHandlerBuilderActions.Add(static handlers =>
-        {
-            if (handlers.PrimaryHandler is SocketsHttpHandler sockets && sockets.ConnectTimeout == Timeout.InfiniteTimeSpan)
-                sockets.ConnectTimeout = ConnectTimeout;
-        }));
+        builder.Services.PostConfigure<HttpClientFactoryOptions>(name, static o => o.HttpMessageHandlerBuilderActions.Add(HandlerPipeline.Adjust));
         return builder.AddHttpMessageHandler(services => new ServiceDiscoveryHandler(services.GetRequiredKeyedService<ServiceRouter>(name)));
     }
 

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -145,7 +146,8 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
             return ServiceEndpoint.Unaddressed(_service, _id, _options, now);
 
         bool isLocal = isInMemory || _services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
-        return ServiceEndpoint.Describe(_service, _id, _options, urls, now, isLocal);
+        IConfiguration? configuration = _options.Urls is null ? _services.GetService<IConfiguration>() : null;
+        return ServiceEndpoint.Describe(_service, _id, _options, urls, now, isLocal, KestrelEndpoint.Find(configuration, urls));
     }
 
     private void Publish()
@@ -253,7 +255,10 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         if (registration is not null)
         {
             await registration.DisposeAsync();
-            await Task.Delay(_options.DrainDelay, _context.Time);
+
+            // An instance without a port has no callers to wait for.
+            if (registration.Instance is not { Port: null, SslPort: null })
+                await Task.Delay(_options.DrainDelay, _context.Time);
         }
         else if (_retractedAt is { } since)
         {

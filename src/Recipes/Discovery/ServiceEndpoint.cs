@@ -14,12 +14,28 @@ internal static class ServiceEndpoint
     /// <param name="urls">Where the application listens, as far as it could say.</param>
     /// <param name="now">The time of registration.</param>
     /// <param name="isLocal">Whether callers are expected on this machine, so that a loopback URL is useful.</param>
+    /// <param name="configured">The URLs that have a name in the web server's configuration.</param>
     /// <returns>The instance.</returns>
     /// <exception cref="InvalidOperationException">There is no address that a caller could use.</exception>
     public static ServiceInstance Describe(
-        string service, string id, ServiceRegistrationOptions options, IEnumerable<string> urls, DateTimeOffset now, bool isLocal = false)
+        string service,
+        string id,
+        ServiceRegistrationOptions options,
+        IEnumerable<string> urls,
+        DateTimeOffset now,
+        bool isLocal = false,
+        IReadOnlyList<KestrelEndpoint>? configured = null)
     {
-        Uri[] listening = Reachable(service, options, [.. urls.Where(IsOnNetwork).Select(Parse)], isLocal);
+        configured ??= [];
+
+        // Callers expect HTTP/1.1 on the main ports, so a port with a special purpose is used only if there is no other.
+        HashSet<int> special =
+        [
+            .. configured.Where(static endpoint => endpoint.IsHttp2Only).Select(static endpoint => endpoint.Url.Port),
+            .. options.Endpoints.Values.Select(static url => Parse(url).Port),
+        ];
+        Uri[] listening = Reachable(
+            service, options, [.. urls.Where(IsOnNetwork).Select(Parse).OrderBy(url => special.Contains(url.Port))], isLocal);
         string? host = listening.Select(HostOf).FirstOrDefault(static name => name is not null);
 
         // An instance has one address, and both ports must be open there. One that was set stands for them all.
@@ -37,8 +53,15 @@ internal static class ServiceEndpoint
                 + "Ports must be between 1 and 65535.");
 
         string address = options.Address ?? host ?? OwnAddress();
-        return Unaddressed(service, id, options, now) with { Address = address, Port = port, SslPort = sslPort };
+        ServiceInstance instance = Unaddressed(service, id, options, now) with { Address = address, Port = port, SslPort = sslPort };
+        return instance with { Endpoints = Named(instance, options, configured.Where(endpoint => listening.Contains(endpoint.Url))) };
     }
+
+    /// <summary>Parses a URL that a server listens on.</summary>
+    /// <param name="url">The URL, whose host can be a wildcard.</param>
+    /// <returns>Null if it is not a network URL.</returns>
+    public static Uri? TryParse(string? url) =>
+        url is not null && IsOnNetwork(url) && Uri.TryCreate(ReplaceWildcard(url), UriKind.Absolute, out Uri? uri) ? uri : null;
 
     /// <summary>Describes an instance that has no socket. It is listed without a port, so that no caller tries to connect to it.</summary>
     /// <param name="service">The service's name.</param>
@@ -55,6 +78,29 @@ internal static class ServiceEndpoint
         RegisteredAt = DateTimeOffset.FromUnixTimeMilliseconds(now.ToUnixTimeMilliseconds()),
         UriSpec = options.UriSpec is { } spec ? UriSpec.Parse(spec) : null,
     };
+
+    private static Dictionary<string, Uri> Named(
+        ServiceInstance instance, ServiceRegistrationOptions options, IEnumerable<KestrelEndpoint> configured)
+    {
+        Dictionary<string, Uri> endpoints = new(StringComparer.OrdinalIgnoreCase);
+        foreach ((string name, Uri url, _) in configured)
+        {
+            // The main ports already have the names "http" and "https".
+            if (AtInstance(url) is { } uri && instance.FindEndpoint(url.Scheme, name) != uri)
+                endpoints[name] = uri;
+        }
+
+        foreach ((string name, string text) in options.Endpoints)
+        {
+            Uri url = Parse(text);
+            if ((HostOf(url) is null ? AtInstance(url) : url) is { } uri)
+                endpoints[name] = uri;
+        }
+
+        return endpoints;
+
+        Uri? AtInstance(Uri url) => (instance with { Port = url.Port, SslPort = url.Port }).FindEndpoint(url.Scheme);
+    }
 
     /// <summary>Leaves out loopback, unless there is nothing else and it is meant.</summary>
     private static Uri[] Reachable(string service, ServiceRegistrationOptions options, Uri[] listening, bool isLocal)
@@ -77,10 +123,12 @@ internal static class ServiceEndpoint
     private static bool IsOnNetwork(string url) =>
         !url.Contains("://unix:/", StringComparison.OrdinalIgnoreCase) && !url.Contains("://pipe:/", StringComparison.OrdinalIgnoreCase);
 
+    private static Uri Parse(string url) => new(ReplaceWildcard(url));
+
     /// <summary>Servers write a wildcard that is no host to <see cref="Uri"/>.</summary>
-    private static Uri Parse(string url) => new(url
+    private static string ReplaceWildcard(string url) => url
         .Replace("://*:", "://0.0.0.0:", StringComparison.Ordinal)
-        .Replace("://+:", "://0.0.0.0:", StringComparison.Ordinal));
+        .Replace("://+:", "://0.0.0.0:", StringComparison.Ordinal);
 
     private static bool IsTls(Uri url) => url.Scheme == Uri.UriSchemeHttps;
 

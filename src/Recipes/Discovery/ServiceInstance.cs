@@ -3,6 +3,8 @@ namespace Coordination.Recipes;
 /// <summary>Describes one instance of a service, using the model of Curator's x-discovery.</summary>
 public sealed record ServiceInstance
 {
+    private readonly NamedEndpoints _endpoints = NamedEndpoints.None;
+
     /// <summary>Gets the name of the service.</summary>
     public required string Name { get; init; }
 
@@ -17,6 +19,17 @@ public sealed record ServiceInstance
 
     /// <summary>Gets the TLS port, or <see langword="null"/> if there is none.</summary>
     public int? SslPort { get; init; }
+
+    /// <summary>
+    /// Gets the additional endpoints by case-insensitive name, such as the HTTP/2 port of a gRPC service. A caller addresses the endpoint
+    /// <c>grpc</c> of the service <c>stock</c> as <c>http://_grpc.stock</c>.
+    /// </summary>
+    /// <exception cref="ArgumentException">A URI is not absolute.</exception>
+    public IReadOnlyDictionary<string, Uri> Endpoints
+    {
+        get => _endpoints;
+        init => _endpoints = NamedEndpoints.From(value);
+    }
 
     /// <summary>Gets the application-defined data of the instance, or <see langword="null"/> if there is none.</summary>
     public ServicePayload? Payload { get; init; }
@@ -52,6 +65,33 @@ public sealed record ServiceInstance
     {
         string? text = UriSpec is { Parts.Count: > 0 } spec ? spec.Build(this, scheme) : PlainAddress(scheme ?? (SslPort is null ? "http" : "https"));
         return Uri.TryCreate(text, UriKind.Absolute, out Uri? uri) ? uri : null;
+    }
+
+    /// <summary>Determines whether callers should use the instance.</summary>
+    /// <returns><see langword="false"/> if it is not <see cref="Enabled"/>, or if Spring Cloud has taken it out of service.</returns>
+    public bool AcceptsCalls() => Enabled && ServiceStatus.IsUp(this);
+
+    /// <summary>Finds the base URI for calls with a scheme. Unlike <see cref="ToUri"/>, it ignores <see cref="UriSpec"/>.</summary>
+    /// <param name="scheme">The scheme. <c>http</c> uses <see cref="Port"/>, and <c>https</c> uses <see cref="SslPort"/>.</param>
+    /// <param name="name">
+    /// The name of one of the <see cref="Endpoints"/>, or <see langword="null"/> for the main ports. The main ports also have the names
+    /// <c>http</c> and <c>https</c>.
+    /// </param>
+    /// <returns>The URI, or <see langword="null"/> if the instance has no such endpoint with a valid host and port.</returns>
+    public Uri? FindEndpoint(string scheme, string? name = null)
+    {
+        ArgumentNullException.ThrowIfNull(scheme);
+        if (name is not null && _endpoints.TryGetValue(name, out Uri? named))
+            return Same(named.Scheme, scheme) ? named : null;
+        if (name is not null && !Same(name, scheme))
+            return null;
+
+        string host = UriSpec.HostOf(Address);
+        int? port = Same(scheme, Uri.UriSchemeHttps) ? SslPort : Same(scheme, Uri.UriSchemeHttp) ? Port : null;
+        return port is > 0 and <= ushort.MaxValue && Uri.CheckHostName(host) != UriHostNameType.Unknown
+            && Uri.TryCreate($"{scheme}://{host}:{port}", UriKind.Absolute, out Uri? uri) ? uri : null;
+
+        static bool Same(string x, string y) => x.Equals(y, StringComparison.OrdinalIgnoreCase);
     }
 
     private string? PlainAddress(string scheme)

@@ -34,6 +34,7 @@ internal static class ServiceInstanceJson
         // Curator's default ("compatible mode") leaves the field out, and old readers refuse it.
         if (!instance.Enabled)
             writer.WriteBoolean("enabled"u8, false);
+        WriteEndpoints(writer, instance.Endpoints);
         writer.WriteEndObject();
     });
 
@@ -50,7 +51,7 @@ internal static class ServiceInstanceJson
 
         try
         {
-            return new()
+            return DefaultUriSpec.RemoveFrom(new()
             {
                 Name = Text(root, "name") ?? "",
                 Id = Text(root, "id") ?? "",
@@ -62,7 +63,8 @@ internal static class ServiceInstanceJson
                 ServiceType = Type(Text(root, "serviceType")),
                 UriSpec = Present(root, "uriSpec") is { } spec ? ReadUriSpec(spec) : null,
                 Enabled = Present(root, "enabled") is not { ValueKind: JsonValueKind.False },
-            };
+                Endpoints = Present(root, "endpoints") is { ValueKind: JsonValueKind.Object } named ? ReadEndpoints(named) : NamedEndpoints.None,
+            });
         }
         catch (Exception e) when (e is InvalidOperationException or FormatException or ArgumentException)
         {
@@ -128,6 +130,34 @@ internal static class ServiceInstanceJson
 
         writer.WriteEndArray();
         writer.WriteEndObject();
+    }
+
+    // Curator has no such field and ignores it.
+    private static void WriteEndpoints(Utf8JsonWriter writer, IReadOnlyDictionary<string, Uri> endpoints)
+    {
+        if (endpoints.Count == 0)
+            return;
+
+        writer.WriteStartObject("endpoints"u8);
+        foreach ((string name, Uri uri) in endpoints)
+            writer.WriteString(name, uri.AbsoluteUri);
+        writer.WriteEndObject();
+    }
+
+    // Another writer may use the field's name for something else, which must not hide the instance.
+    private static Dictionary<string, Uri> ReadEndpoints(JsonElement named)
+    {
+        Dictionary<string, Uri> endpoints = new(StringComparer.Ordinal);
+        foreach (JsonProperty endpoint in named.EnumerateObject())
+        {
+            if (endpoint.Value.ValueKind == JsonValueKind.String && Uri.TryCreate(endpoint.Value.GetString(), UriKind.Absolute, out Uri? uri)
+                && NamedEndpoints.HasHost(uri))
+            {
+                endpoints[endpoint.Name] = uri;
+            }
+        }
+
+        return endpoints;
     }
 
     private static UriSpec ReadUriSpec(JsonElement spec) => new(Present(spec, "parts") is { } parts

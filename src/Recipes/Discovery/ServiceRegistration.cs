@@ -26,7 +26,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
 
         // An instance that restarts with its old ID must not wait long for its own leftover znode.
         PersistentNodeOptions options = new() { Ephemeral = instance.ServiceType is ServiceType.Dynamic, TakesOver = true };
-        _node = new(context, basePath / instance.Name / instance.Id, ServiceInstanceJson.Write(instance), options);
+        _node = new(context, basePath / instance.Name / instance.Id, Serialize(instance), options);
         _ = _node.Status.Relay(Follow, _status.Complete);
     }
 
@@ -55,13 +55,15 @@ internal sealed class ServiceRegistration : IServiceRegistration
             _wish = instance;
 
             // Under the lock, so that of two updates the later one is also the one that stays.
-            written = _node.SetAsync(ServiceInstanceJson.Write(instance), CancellationToken.None).AsTask();
+            written = _node.SetAsync(Serialize(instance), CancellationToken.None).AsTask();
         }
 
         await TellWhenAsync(written, instance).WaitAsync(cancellationToken);
     }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
+
+    private static byte[] Serialize(ServiceInstance instance) => ServiceInstanceJson.Write(DefaultUriSpec.AddTo(instance));
 
     private async Task TellWhenAsync(Task written, ServiceInstance instance)
     {

@@ -39,6 +39,13 @@ public sealed class ServiceRegistrationOptions
     public Func<IServiceProvider, IEnumerable<string>>? Urls { get; set; }
 
     /// <summary>
+    /// Gets the URLs of additional endpoints by name, for example <c>Endpoints["grpc"] = "http://*:5001"</c>. A wildcard host is replaced
+    /// with the instance's address.
+    /// </summary>
+    /// <remarks>If the ASP.NET Core server supplies the URLs, the endpoints in <c>Kestrel:Endpoints</c> are added under their names.</remarks>
+    public IDictionary<string, string> Endpoints { get; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
     /// Gets or sets the tag of the health checks that determine readiness. The instance is registered only while none of these checks is
     /// unhealthy. If <see langword="null"/>, it is registered for as long as the application runs.
     /// </summary>
@@ -58,7 +65,8 @@ public sealed class ServiceRegistrationOptions
 
     /// <summary>
     /// Gets or sets how long the application keeps serving after it deregisters at shutdown, so that callers can update their lists. The
-    /// delay counts toward the host's shutdown timeout. The default is zero.
+    /// delay counts toward the host's shutdown timeout. The default is zero, or 3 seconds if the application calls
+    /// <c>AddServiceDiscovery()</c> of the package <c>Coordination.ServiceDiscovery</c>.
     /// </summary>
     public TimeSpan DrainDelay { get; set; }
 }

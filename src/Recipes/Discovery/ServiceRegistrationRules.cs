@@ -30,7 +30,18 @@ internal static class ServiceRegistrationRules
             return DurationError(nameof(options.DrainDelay), "zero or positive", options.DrainDelay);
         if (options.ReadinessInterval <= TimeSpan.Zero || options.ReadinessInterval >= OneDay)
             return DurationError(nameof(options.ReadinessInterval), "positive", options.ReadinessInterval);
-        return UriSpecError(options.UriSpec) ?? AddressError(options);
+        return UriSpecError(options.UriSpec) ?? AddressError(options)
+            ?? options.Endpoints.Select(EndpointError).FirstOrDefault(static e => e is not null);
+    }
+
+    private static string? EndpointError(KeyValuePair<string, string> endpoint)
+    {
+        const string Option = nameof(ServiceRegistrationOptions.Endpoints);
+        if (endpoint.Key is "" or ['_', ..] || !endpoint.Key.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
+            return $"{Option}: the name '{endpoint.Key}' is not valid. Use letters, digits and hyphens, for example \"grpc\".";
+        return ServiceEndpoint.TryParse(endpoint.Value) is { Scheme: "http" or "https", Port: > 0 }
+            ? null
+            : $"{Option}: '{endpoint.Value}' for '{endpoint.Key}' is not an http or https URL with a port, such as \"http://*:5001\".";
     }
 
     private static string DurationError(string option, string sign, TimeSpan value) =>

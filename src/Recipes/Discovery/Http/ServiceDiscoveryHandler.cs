@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+
 namespace Coordination.Recipes;
 
 /// <summary>
@@ -9,10 +11,16 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
 {
     private const int MostAttempts = 3;
 
+    /// <summary>Gets or sets the services that a later handler can resolve from the configuration while no instance is registered.</summary>
+    public IConfiguration? ConfiguredServices { get; set; }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         await CallerContext.Leave();
         if (request.RequestUri is not { IsAbsoluteUri: true } wanted || LogicalAddress.Read(wanted) is not { } address)
+            return await base.SendAsync(request, cancellationToken);
+
+        if (ConfiguredServices?.GetSection(address.Service).Exists() == true && !await router.HasInstanceAsync(address))
             return await base.SendAsync(request, cancellationToken);
 
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);

@@ -20,7 +20,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
 
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
-    private readonly ConcurrentDictionary<(string Service, string Schemes), Lazy<ServicePicker>> _pickers = new();
+    private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
 
     /// <summary>Chooses an instance that can be called as the address says, waiting a little for the first one.</summary>
     /// <param name="address">The service and its schemes.</param>
@@ -30,7 +30,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     /// <exception cref="HttpRequestException">There is no instance, or an outage, which is then the inner exception.</exception>
     public async ValueTask<ServicePicker.Call> BeginCallAsync(LogicalAddress address, string? key, CancellationToken cancellationToken)
     {
-        (string Host, string Schemes) target = (address.Service, string.Join('+', address.Schemes));
+        (string Host, string Schemes) target = (address.Host, string.Join('+', address.Schemes));
         Task<NameLookup> lookup = _names.GetOrAdd(target, FindNameAsync);
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
@@ -59,9 +59,23 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         throw new HttpRequestException(HttpRequestError.NameResolutionError, Describe(address, outage), outage);
     }
 
+    /// <summary>Returns whether an instance is already known. If not, the lookup continues in the background.</summary>
+    public async ValueTask<bool> HasInstanceAsync(LogicalAddress address)
+    {
+        (string Host, string Schemes) target = (address.Host, string.Join('+', address.Schemes));
+        Task<NameLookup> lookup = _names.GetOrAdd(target, FindNameAsync);
+        if (!lookup.IsCompletedSuccessfully)
+            return false;
+
+        (string service, ConnectionUnavailableException? outage) = await lookup;
+        if (outage is not null)
+            _names.TryRemove(new(target, lookup));
+        return PickerOf(service, address).HasCandidates;
+    }
+
     /// <summary>Returns the picker for the instances of a service that support one of the address's schemes.</summary>
     public ServicePicker PickerOf(string service, LogicalAddress address) => _pickers.GetOrAdd(
-        (service, string.Join('+', address.Schemes)),
+        (service, address.Host, string.Join('+', address.Schemes)),
         _ => new(() => new(directory.Observe(service), options, time, token => directory.GetServicesAsync(token).AsTask(), address.Fits))).Value;
 
     /// <summary>The circuit breaker of the instance that is called.</summary>
@@ -77,20 +91,22 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     }
 
     private static string Describe(LogicalAddress address, ConnectionUnavailableException? outage) => outage is null
-        ? $"{TimeoutText.After(Patience)} waiting for an instance of service '{address.Service}' with an "
+        ? $"{TimeoutText.After(Patience)} waiting for an instance of service '{address.Host}' with an "
             + $"{string.Join(" or ", address.Schemes)} port. Check that the service is registered (names are case-insensitive)."
         : $"Cannot look up service '{address.Service}' because no coordination server is reachable. {outage.Message}";
 
     /// <summary>The name of a service, which may have capitals where the host of a URI has none.</summary>
     private async Task<NameLookup> FindNameAsync((string Host, string Schemes) target)
     {
-        string host = target.Host;
+        string host = new LogicalAddress(target.Host, []).Service;
         try
         {
             IReadOnlyList<string> names = await directory.GetServicesAsync();
-            return new(names.Contains(host)
-                ? host
-                : names.FirstOrDefault(name => name.Equals(host, StringComparison.OrdinalIgnoreCase)) ?? host);
+            return new(Match(target.Host) ?? Match(host) ?? host);
+
+            string? Match(string wanted) => names.Contains(wanted)
+                ? wanted
+                : names.FirstOrDefault(name => name.Equals(wanted, StringComparison.OrdinalIgnoreCase));
         }
         catch (ConnectionUnavailableException e)
         {

@@ -81,5 +81,5 @@ internal sealed class CandidateSet(Func<ServiceInstance, bool>? accepts)
 
     private Candidate Create(ServiceInstance instance, Candidate? previous) => new(instance, previous?.Load ?? new(instance.Id, this));
 
-    private bool IsEligible(ServiceInstance instance) => instance.Enabled && ServiceStatus.IsUp(instance) && accepts?.Invoke(instance) != false;
+    private bool IsEligible(ServiceInstance instance) => instance.AcceptsCalls() && accepts?.Invoke(instance) != false;
 }

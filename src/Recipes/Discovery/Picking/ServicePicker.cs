@@ -55,6 +55,16 @@ internal sealed class ServicePicker : IServicePicker
         }
     }
 
+    /// <summary>Gets a value that indicates whether an instance can be picked without waiting.</summary>
+    public bool HasCandidates
+    {
+        get
+        {
+            lock (_gate)
+                return _candidates.Count > 0;
+        }
+    }
+
     public ServiceInstance? Pick(string? key = null) => ChooseNow(key)?.Instance;
 
     public async ValueTask<ServiceInstance> PickAsync(string? key = null, CancellationToken cancellationToken = default)

@@ -1,0 +1,43 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Http;
+
+namespace Coordination.Recipes;
+
+/// <summary>Adjusts the handlers of an <see cref="HttpClient"/> that has a <see cref="ServiceDiscoveryHandler"/>.</summary>
+internal static class HandlerPipeline
+{
+    // Without a limit, a request to a machine that has lost power waits for minutes.
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+
+    public static void Adjust(HttpMessageHandlerBuilder handlers)
+    {
+        if (handlers.PrimaryHandler is SocketsHttpHandler sockets)
+        {
+            if (sockets.ConnectTimeout == Timeout.InfiniteTimeSpan)
+                sockets.ConnectTimeout = ConnectTimeout;
+
+            // Otherwise a gRPC channel looks up the service's name in DNS and connects before any handler sees the request.
+            sockets.Properties["__GrpcLoadBalancingDisabled"] = true;
+        }
+
+        // The resolver of Microsoft.Extensions.ServiceDiscovery turns https+http into https, so it must run after the service is resolved.
+        IList<DelegatingHandler> chain = handlers.AdditionalHandlers;
+        ServiceDiscoveryHandler[] own = [.. chain.OfType<ServiceDiscoveryHandler>()];
+        DelegatingHandler[] resolvers = own.Length == 0 ? [] : [.. chain.Take(chain.IndexOf(own[^1])).Where(IsResolver)];
+        foreach (DelegatingHandler resolver in resolvers)
+        {
+            chain.Remove(resolver);
+            chain.Insert(chain.IndexOf(own[^1]) + 1, resolver);
+        }
+
+        if (chain.Any(IsResolver))
+        {
+            foreach (ServiceDiscoveryHandler handler in own)
+                handler.ConfiguredServices = handlers.Services.GetService<IConfiguration>()?.GetSection("Services");
+        }
+    }
+
+    private static bool IsResolver(DelegatingHandler handler) =>
+        handler.GetType().Namespace?.StartsWith("Microsoft.Extensions.ServiceDiscovery", StringComparison.Ordinal) == true;
+}

@@ -1,0 +1,40 @@
+using System.Collections.ObjectModel;
+
+namespace Coordination.Recipes;
+
+/// <summary>An immutable map of endpoint names to URIs. It compares by value, as the record that contains it does.</summary>
+internal sealed class NamedEndpoints : ReadOnlyDictionary<string, Uri>
+{
+    private NamedEndpoints(SortedDictionary<string, Uri> endpoints)
+        : base(endpoints)
+    {
+    }
+
+    public static NamedEndpoints None { get; } = new(new(StringComparer.OrdinalIgnoreCase));
+
+    /// <summary>Copies endpoints. Of two names that differ only in case, the later one supplies the URI.</summary>
+    /// <exception cref="ArgumentException">A URI has no host.</exception>
+    public static NamedEndpoints From(IEnumerable<KeyValuePair<string, Uri>>? endpoints)
+    {
+        SortedDictionary<string, Uri> copy = new(StringComparer.OrdinalIgnoreCase);
+        foreach ((string name, Uri uri) in endpoints ?? [])
+        {
+            copy[name] = HasHost(uri)
+                ? uri
+                : throw new ArgumentException(
+                    $"The endpoint '{name}' needs an absolute URI, such as http://10.0.0.1:5001, but has '{uri}'.", nameof(endpoints));
+        }
+
+        return copy.Count == 0 ? None : new(copy);
+    }
+
+    public static bool HasHost(Uri? uri) => uri is { IsAbsoluteUri: true, Host.Length: > 0 };
+
+    public override bool Equals(object? obj) =>
+        obj is NamedEndpoints other && Count == other.Count
+        && this.All(endpoint => other.TryGetValue(endpoint.Key, out Uri? uri) && uri == endpoint.Value);
+
+    public override int GetHashCode() => Values.Aggregate(0, static (hash, uri) => HashCode.Combine(hash, uri));
+
+    public override string ToString() => $"[{string.Join(", ", this.Select(static endpoint => $"{endpoint.Key}={endpoint.Value}"))}]";
+}

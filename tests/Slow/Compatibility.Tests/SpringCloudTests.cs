@@ -1,0 +1,39 @@
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
+using Coordination.Recipes;
+using Coordination.Testing;
+
+namespace Coordination.Compatibility.Tests;
+
+/// <summary>Curator's classes, used as Spring Cloud Zookeeper uses them, get a URI for a registration that has no template.</summary>
+public sealed class SpringCloudTests
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+
+    [Fact]
+    public async Task Default_registrations_have_a_URI_in_Java()
+    {
+        Peers.Require(Peer.Curator);
+        await using PeerServer server = await PeerServer.StartAsync(apache: false);
+        ServiceInstance instance = new() { Name = "stock", Id = "plain", Address = "10.0.0.1", Port = 80 };
+        Dictionary<string, Uri> endpoints = new() { ["grpc"] = new("http://10.0.0.1:5001") };
+        await using IServiceRegistration plain = server.Client.RegisterService(instance with { Endpoints = endpoints });
+        await using IServiceRegistration secure = server.Client.RegisterService(instance with { Id = "secure", SslPort = 443 });
+        await using IServiceRegistration v6 = server.Client.RegisterService(instance with { Id = "v6", Address = "fe80::1%eth0" });
+        foreach (IServiceRegistration registration in (IServiceRegistration[])[plain, secure, v6])
+            await registration.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Limit).ToTask();
+
+        ProcessResult java = await ProcessRunner.RunAsync(
+            Peers.Java,
+            [
+                "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                .. JavaProgram.Arguments("SpringReader", Peers.CuratorClassPath), server.ConnectionString, "stock",
+            ],
+            new() { Timeout = Limit });
+
+        Assert.True(java.ExitCode == 0, java.Everything);
+        Assert.Equal(
+            ["> plain http 10.0.0.1 80", "> secure https 10.0.0.1 443", "> v6 http [fe80::1] 80"],
+            java.Output.Split('\n', StringSplitOptions.TrimEntries).Where(static line => line.StartsWith('>')).Order(StringComparer.Ordinal));
+    }
+}
