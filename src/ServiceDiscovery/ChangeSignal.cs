@@ -1,0 +1,34 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Primitives;
+
+namespace Coordination.ServiceDiscovery;
+
+/// <summary>A change token that reports the change only after its callbacks have run.</summary>
+/// <remarks>
+/// The framework polls a <see cref="CompositeChangeToken"/> while it holds the lock that its callback needs. The composite takes its own
+/// lock both to run that callback and when polling finds a changed token. The two threads can deadlock if polling sees the change first.
+/// </remarks>
+internal sealed class ChangeSignal : IChangeToken
+{
+    private readonly ConfigurationReloadToken _callbacks = new();
+    private volatile bool _hasChanged;
+
+    public bool HasChanged => _hasChanged;
+
+    public bool ActiveChangeCallbacks => true;
+
+    public IDisposable RegisterChangeCallback(Action<object?> callback, object? state) => _callbacks.RegisterChangeCallback(callback, state);
+
+    /// <summary>Runs the callbacks on the thread pool, so the caller may hold a lock.</summary>
+    public void Raise() => _ = Task.Run(() =>
+    {
+        try
+        {
+            _callbacks.OnReload();
+        }
+        finally
+        {
+            _hasChanged = true;
+        }
+    });
+}

@@ -1,0 +1,64 @@
+using System.Diagnostics.CodeAnalysis;
+using Coordination.Recipes;
+using Microsoft.Extensions.ServiceDiscovery;
+
+namespace Coordination.ServiceDiscovery;
+
+/// <summary>Creates a provider for each address that can name a service. Other addresses never wait for the ensemble.</summary>
+internal sealed class EndpointProviderFactory(ServiceCatalog catalog, ServiceDiscoveryOptions options) : IServiceEndpointProviderFactory
+{
+    private static readonly string[] HttpSchemes = [Uri.UriSchemeHttps, Uri.UriSchemeHttp];
+
+    public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
+    {
+        provider = NamesService(query)
+            ? new Provider(catalog, query, options.ApplyAllowedSchemes(query.IncludedSchemes.Count > 0 ? query.IncludedSchemes : HttpSchemes))
+            : null;
+        return provider is not null;
+    }
+
+    // A registration must not be able to redirect the requests for an ordinary host, such as api.example.com.
+    private static bool NamesService(ServiceEndpointQuery query)
+    {
+        if (!query.IncludedSchemes.All(HttpSchemes.Contains))
+            return false;
+        if (query.IncludedSchemes.Count > 1)
+            return true;
+
+        return Uri.TryCreate(query.IncludedSchemes.Count == 0 ? $"http://{query}" : query.ToString(), UriKind.Absolute, out Uri? uri)
+            && uri is { HostNameType: not (UriHostNameType.IPv4 or UriHostNameType.IPv6), IsDefaultPort: true, IsLoopback: false }
+            && !query.ServiceName.Contains('.', StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// Neither throws for a missing service nor waits for an instance. YARP resolves all its clusters in one pass, so either would keep it
+    /// from following the other services.
+    /// </summary>
+    private sealed class Provider(ServiceCatalog catalog, ServiceEndpointQuery query, IReadOnlyList<string> schemes) : IServiceEndpointProvider
+    {
+        public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
+        {
+            if (endpoints.Endpoints.Count > 0)
+                return;
+
+            // A process that crashed and restarted on the same port is registered twice until its old session expires.
+            HashSet<Uri> added = [];
+            foreach (ServiceInstance instance in await catalog.GetInstancesAsync(query.ServiceName, endpoints.AddChangeToken, cancellationToken))
+            {
+                Uri? uri = schemes.Select(scheme => instance.FindEndpoint(scheme, query.EndpointName)).FirstOrDefault(static u => u is not null);
+                if (uri is null || !instance.AcceptsCalls() || !added.Add(uri))
+                    continue;
+
+                var endpoint = ServiceEndpoint.Create(new UriEndPoint(uri));
+                endpoint.Features.Set<IServiceEndpointProvider>(this);
+                endpoint.Features.Set(instance);
+                endpoints.Endpoints.Add(endpoint);
+            }
+        }
+
+        // The framework disposes a provider after a few idle seconds, while YARP still waits for its change tokens. The catalog owns them.
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+        public override string ToString() => "Coordination";
+    }
+}

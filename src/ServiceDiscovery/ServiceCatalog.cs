@@ -1,0 +1,107 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Primitives;
+
+namespace Coordination.ServiceDiscovery;
+
+/// <summary>
+/// Watches the list of service names, and the instances of each listed service that has been looked up. A name that is not listed costs
+/// neither a request nor a watch.
+/// </summary>
+internal sealed class ServiceCatalog : IHostedService, IDisposable
+{
+    private readonly IServiceDirectory _directory;
+    private readonly WatchSettings _settings;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, string> _names = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, ServiceWatch> _watches = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Lazy<LiveQuery> _query;
+    private ChangeSignal _changed = new();
+    private bool _isDisposed;
+
+    public ServiceCatalog(ICoordinationClient client, IServiceDirectory directory, WatchSettings settings)
+    {
+        _directory = directory;
+        _settings = settings;
+        _query = new(() => LiveQuery.Start(settings.BasePath, settings, () => client.ObserveChildren((ZnodePath)settings.BasePath), Update));
+    }
+
+    /// <summary>Returns the instances of a service, including those that accept no calls.</summary>
+    /// <param name="name">The name of the service, in any case.</param>
+    /// <param name="addChangeToken">Receives the tokens that signal when the result is outdated.</param>
+    /// <param name="cancellationToken">A token to cancel the wait for the first lists.</param>
+    public async ValueTask<IReadOnlyList<ServiceInstance>> GetInstancesAsync(
+        string name, Action<IChangeToken> addChangeToken, CancellationToken cancellationToken)
+    {
+        await _query.Value.Loaded.WaitAsync(cancellationToken);
+        ServiceWatch? watch;
+        lock (_gate)
+        {
+            addChangeToken(_changed);
+            if (!_watches.TryGetValue(name, out watch) && !_isDisposed && _names.TryGetValue(name, out string? service))
+                _watches.Add(service, watch = new(_directory, service, _settings));
+        }
+
+        if (watch is null)
+            return [];
+
+        await watch.Loaded.WaitAsync(cancellationToken);
+        (IReadOnlyList<ServiceInstance> instances, IChangeToken changed) = watch.Read();
+        addChangeToken(changed);
+        return instances;
+    }
+
+    // Loading the names at startup saves the first request the wait.
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _ = _query.Value;
+        return Task.CompletedTask;
+    }
+
+    // Requests that finish during shutdown still resolve services, so the watches last until disposal.
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        ServiceWatch[] watches;
+        lock (_gate)
+        {
+            _isDisposed = true;
+            watches = [.. _watches.Values];
+            _watches.Clear();
+        }
+
+        if (_query.IsValueCreated)
+            _query.Value.Dispose();
+        Array.ForEach(watches, static watch => watch.Dispose());
+    }
+
+    private void Update(ChildrenView view)
+    {
+        if (view.Freshness == Freshness.Suspended)
+            return;
+
+        ServiceWatch[] obsolete;
+        lock (_gate)
+        {
+            // Of names that differ only in case, the lowercase one sorts last and is used.
+            _names.Clear();
+            foreach (string name in view.Current?.Names.Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>())
+                _names[name] = name;
+
+            obsolete = [.. _watches.Values.Where(IsObsolete)];
+            foreach (ServiceWatch watch in obsolete)
+                _watches.Remove(watch.Service);
+            _changed.Raise();
+            _changed = new();
+        }
+
+        Array.ForEach(obsolete, static watch => watch.Dispose());
+    }
+
+    // A watch that still has instances is either about to lose them or bridging an outage. The next change of the names removes it.
+    private bool IsObsolete(ServiceWatch watch) =>
+        _names.TryGetValue(watch.Service, out string? listed) ? listed != watch.Service : watch.Read().Instances.Count == 0;
+}

@@ -1,0 +1,78 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using static Coordination.ServiceDiscovery.Tests.Fixture;
+
+namespace Coordination.ServiceDiscovery.Tests;
+
+/// <summary>The handler of <c>AddCoordinationServiceDiscovery</c> beside Aspire's service defaults, and under gRPC.</summary>
+public sealed class HandlerTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Handler_resolves_both_schemes_beside_the_service_defaults(bool defaultsFirst)
+    {
+        await using Fixture fixture = await StartAsync();
+        await fixture.StartBackendAsync("a");
+        WebApplication caller = await fixture.StartAsync(builder =>
+        {
+            fixture.ReplaceDns(builder.Services);
+            if (defaultsFirst)
+                AddServiceDefaults(builder.Services);
+            fixture.AddClient(builder.Services).AddServiceDirectory();
+            builder.Services.AddHttpClient("stock").AddCoordinationServiceDiscovery();
+            if (!defaultsFirst)
+                AddServiceDefaults(builder.Services);
+        });
+
+        Assert.Equal("a", await GetAsync(caller, "https+http://stock/name", "stock"));
+        Assert.Equal("a", await GetAsync(caller, "http://stock/name", "stock"));
+    }
+
+    [Fact]
+    public async Task Http2_only_port_is_not_registered_as_the_main_port()
+    {
+        await using Fixture fixture = await StartAsync();
+        Backend backend = await fixture.StartBackendAsync("a");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        Assert.Equal("a", await http.GetStringAsync(new Uri(backend.Instance.ToUri()!, "/name"), Cancellation));
+    }
+
+    [Theory]
+    [InlineData("http://stock", "Http2")]
+    [InlineData("http://_grpc.stock", "Http1")]
+    public async Task Grpc_client_calls_through_the_handler(string address, string mainProtocol)
+    {
+        await using Fixture fixture = await StartAsync();
+        await fixture.StartBackendAsync("a", configure: builder => builder.Configuration["Kestrel:Endpoints:http:Protocols"] = mainProtocol);
+        WebApplication caller = await fixture.StartAsync(builder =>
+        {
+            fixture.AddClient(builder.Services).AddServiceDirectory();
+            builder.Services.AddGrpcClient<Names.NamesClient>(options => options.Address = new(address)).AddCoordinationServiceDiscovery();
+        });
+        await fixture.ClientOf(caller).ConnectAsync(Cancellation);
+
+        Assert.Equal("a", await AskAsync(caller));
+    }
+
+    [Fact]
+    public async Task Address_from_the_configuration_is_used_until_an_instance_registers()
+    {
+        await using Fixture fixture = await StartAsync();
+        Backend configured = await fixture.StartBackendAsync("configured", "other");
+        WebApplication caller = await fixture.StartAsync(builder =>
+        {
+            builder.Configuration["Services:stock:http:0"] = configured.Instance.ToUri()!.AbsoluteUri;
+            fixture.ReplaceDns(builder.Services);
+            AddServiceDefaults(builder.Services);
+            fixture.AddClient(builder.Services).AddServiceDirectory();
+            builder.Services.ConfigureHttpClientDefaults(static http => http.AddCoordinationServiceDiscovery());
+        });
+
+        Assert.Equal("configured", await GetAsync(caller, "https+http://stock/name"));
+        await fixture.StartBackendAsync("a");
+
+        await AnsweredByAsync(() => GetAsync(caller, "https+http://stock/name"), "a");
+    }
+}
