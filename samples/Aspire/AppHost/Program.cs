@@ -1,0 +1,17 @@
+IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(args);
+IResourceBuilder<CoordinationResource> zk = builder.AddCoordination("zk");
+
+// The services reference only zk. They find each other through their registrations, not through addresses from the AppHost.
+IResourceBuilder<ProjectResource> stock = AddService<Projects.Stock>("stock").WithHttpHealthCheck("/health").WithReplicas(2);
+
+IResourceBuilder<ProjectResource> orders = AddService<Projects.Orders>("orders").WithHttpEndpoint().WithHttpHealthCheck("/health")
+    .WithReplicas(2);
+
+AddService<Projects.Gateway>("gateway").WithHttpEndpoint(port: 5210).WithHttpHealthCheck("/health").WaitFor(stock).WaitFor(orders);
+
+await builder.Build().RunAsync();
+
+// A service that listens only on localhost registers only in the Development environment.
+IResourceBuilder<ProjectResource> AddService<TProject>(string name)
+    where TProject : IProjectMetadata, new() =>
+    builder.AddProject<TProject>(name).WithEnvironment("ASPNETCORE_ENVIRONMENT", "Development").WithReference(zk).WaitFor(zk);

@@ -1,0 +1,10 @@
+WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
+builder.AddCoordinationClient("zk").AddServiceDiscovery();
+builder.Services.AddReverseProxy()
+    .LoadFromConfig(builder.Configuration.GetSection("ReverseProxy"))
+    .AddServiceDiscoveryDestinationResolver();
+
+WebApplication app = builder.Build();
+app.MapReverseProxy();
+app.MapHealthChecks("/health");
+await app.RunAsync();

@@ -1,0 +1,30 @@
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+
+namespace Coordination.Aspire.Hosting;
+
+/// <summary>The value of the connection string. Readers wait for it, because the port is known only when the server listens.</summary>
+/// <param name="resourceName">The name of the resource.</param>
+internal sealed class ServerAddress(string resourceName) : IValueProvider, IManifestExpressionProvider
+{
+    private volatile TaskCompletionSource<string?> _value = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public string ValueExpression => $"{{{resourceName}.connectionString}}";
+
+    public async ValueTask<string?> GetValueAsync(CancellationToken cancellationToken = default) =>
+        await _value.Task.WaitAsync(cancellationToken)
+        ?? throw new DistributedApplicationException(
+            $"The resource '{resourceName}' has no connection string because its server failed to start. See the resource's log.");
+
+    /// <summary>Sets the value. A failed restart keeps the address, because the server keeps its port.</summary>
+    /// <param name="connectionString">The address, or null if the server failed to start.</param>
+    public void Set(string? connectionString)
+    {
+        if (_value.TrySetResult(connectionString) || connectionString is null)
+            return;
+
+        TaskCompletionSource<string?> replacement = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        replacement.SetResult(connectionString);
+        _value = replacement;
+    }
+}
