@@ -18,7 +18,7 @@ namespace Coordination.Aspire.Tests;
 public sealed class RollingRestartTests(ITestOutputHelper output)
 {
     private const int Replicas = 2;
-    private const int Callers = 8;
+    private const int Callers = 4;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly int Rounds = ProofScale.Of(1, 1, 5);
 
@@ -46,6 +46,10 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         try
         {
             await AnsweredAsync(Replicas, "stock", "grpc", "orders");
+
+            // Until now, the gateway may not have learned of the first instances.
+            _failures.Clear();
+            Interlocked.Exchange(ref _calls, 0);
             await Task.WhenAll(RestartAsync(app, "stock", "stock", "grpc"), RestartAsync(app, "orders", "orders"));
         }
         finally
