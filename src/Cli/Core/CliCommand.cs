@@ -42,8 +42,17 @@ internal abstract class CliCommand : Command
     /// <summary>Runs the command and returns one of <see cref="ExitCodes"/>. To fail with a message, throw <see cref="CliException"/>.</summary>
     public abstract Task<int> RunAsync(Invocation call, CancellationToken cancellationToken);
 
+    /// <summary>Adds arguments and options, in the order in which the help lists them.</summary>
+    protected void AddAll(params Symbol[] symbols)
+    {
+        foreach (Argument argument in symbols.OfType<Argument>())
+            Add(argument);
+        foreach (Option option in symbols.OfType<Option>())
+            Add(option);
+    }
+
     /// <summary>Adds <c>--yes</c>, which answers <see cref="Invocation.ConfirmAsync"/>.</summary>
-    protected void AddYesOption() => Add(Yes = new("--yes", "-y") { Description = "Do not ask for confirmation." });
+    protected void AddYesOption() => Add(Yes = new("--yes", "-y") { Description = "Do not ask for confirmation.", Arity = ArgumentArity.Zero });
 }
 
 /// <summary>A command that only holds subcommands, such as <c>config</c>. Its help shows the first example of each.</summary>

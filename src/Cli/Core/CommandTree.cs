@@ -47,11 +47,15 @@ internal sealed class CommandTree
     /// <summary>Parses the arguments. Everything after <c>--</c> is a value, and a value that starts with <c>@</c> stays a value.</summary>
     public (ParseResult Parsed, string[] Definitions) Parse(IReadOnlyList<string> arguments)
     {
-        var literal = new ParserConfiguration { ResponseFileTokenReplacer = null };
-        ParseResult parsed = Root.Parse(arguments is ["help", ..] ? [.. arguments.Skip(1), "--help"] : arguments, literal);
-        return parsed.CommandResult.Command is CliCommand { AcceptsDefinitions: true } && arguments.Any(IsDefinition)
-            ? (Root.Parse([.. arguments.Where(static argument => !IsDefinition(argument))], literal), [.. arguments.Where(IsDefinition)])
-            : (parsed, []);
+        // The parser's own bundling would read the value -hello as -h, and -server as -s erver.
+        var literal = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
+        string[] given = arguments is ["help", ..] ? [.. arguments.Skip(1), "--help"] : [.. arguments];
+        ParseResult parsed = Root.Parse(given, literal);
+        Command command = parsed.CommandResult.Command;
+        string[] options = [.. given.TakeWhile(static argument => argument != "--")];
+        string[] definitions = command is CliCommand { AcceptsDefinitions: true } ? Array.FindAll(options, IsDefinition) : [];
+        string[] prepared = [.. options.Where(a => !definitions.Contains(a)).SelectMany(a => Unbundle(a, command)), .. given[options.Length..]];
+        return (prepared.SequenceEqual(given) ? parsed : Root.Parse(prepared, literal), definitions);
     }
 
     public bool AsksForJson(ParseResult parsed) => parsed.GetResult(_json) is { Implicit: false };
@@ -68,6 +72,8 @@ internal sealed class CommandTree
             : command is not CliCommand && parsed.UnmatchedTokens is [var first, ..] ? $"Unknown command '{first}'."
             : parsed.Errors.Count > 0 ? string.Join(' ', parsed.Errors.Select(static error => error.Message).Distinct())
             : null;
+        if (parsed.UnmatchedTokens.Count > 0 && command is CliCommand && UnknownOption(parsed) is null)
+            problem = "There are too many arguments. Quote a path or value that contains spaces.";
         if (problem is not null || command is not CliCommand found)
             throw CliException.Usage($"{problem ?? "A command is required."} Run '{name} --help' for usage.");
 
@@ -83,6 +89,13 @@ internal sealed class CommandTree
 
     private static Option<bool> Flag(string name, string description, bool recursive) =>
         new(name) { Description = description, Recursive = recursive, Arity = ArgumentArity.Zero };
+
+    // Splits -ry into -r and -y if every letter is a flag of the command.
+    private static string[] Unbundle(string argument, Command command) =>
+        argument is ['-', not '-', _, ..] && argument.Length <= 5 && argument[1..].Select(static letter => $"-{letter}").ToArray() is var flags
+        && Array.TrueForAll(flags, flag => command.Options.Any(option => option is Option<bool> && option.Aliases.Contains(flag)))
+            ? flags
+            : [argument];
 
     private static bool IsDefinition(string argument) => argument.StartsWith("-D", StringComparison.Ordinal);
 

@@ -29,6 +29,10 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
             variables[(string)variable.Key] = (string?)variable.Value ?? "";
         Variables = variables;
 
+        // Without a UTF-8 locale, .NET would decode typed characters as something else.
+        if (IsInputTerminal && !OperatingSystem.IsWindows() && Console.InputEncoding.CodePage != Encoding.UTF8.CodePage)
+            Console.InputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+
         // The tool writes UTF-8, and a Windows console starts with a legacy code page.
         if (OperatingSystem.IsWindows() && (IsOutputTerminal || IsErrorTerminal))
         {
@@ -39,7 +43,9 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
 
     public override bool IsProcess => true;
 
-    public override int Width => IsOutputTerminal && Console.WindowWidth is > 0 and var width ? width : 80;
+    public override bool IsKeyAvailable => IsInputTerminal && Console.KeyAvailable;
+
+    public override int Width => (IsOutputTerminal || IsErrorTerminal) && Console.WindowWidth is > 0 and var width ? width : 80;
 
     // The console stream ignores EPIPE, so a command that streams would never notice that its reader is gone.
     public override bool IsOutputClosed
@@ -52,7 +58,7 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
         }
     }
 
-    public override IDisposable OnInterrupt(CancellationTokenSource source) => new Signals(source);
+    public override IDisposable OnInterrupt(CancellationTokenSource source) => new Signals(this, source);
 
     public override async Task<string?> ReadLineAsync(bool hidden, CancellationToken cancellationToken)
     {
@@ -64,7 +70,7 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
         {
             while (true)
             {
-                ConsoleKeyInfo key = await ReadKeyAsync(cancellationToken);
+                ConsoleKeyInfo key = await PollKeyAsync(cancellationToken);
                 if (key.Key == ConsoleKey.Enter)
                     return line.ToString();
                 if (key.KeyChar == '\u0004')
@@ -87,18 +93,31 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
         }
     }
 
-    /// <summary>Waits for a key. It polls, because a blocked read cannot be canceled and would take the next prompt's input.</summary>
-    public static async Task<ConsoleKeyInfo> ReadKeyAsync(CancellationToken cancellationToken)
+    public override async Task<ConsoleKeyInfo> ReadKeyAsync(CancellationToken cancellationToken)
     {
-        while (!Console.KeyAvailable)
-            await Task.Delay(15, cancellationToken);
-        return Console.ReadKey(intercept: true);
+        Console.TreatControlCAsInput = true;
+        try
+        {
+            return await Task.Run(static () => Console.ReadKey(intercept: true), cancellationToken);
+        }
+        finally
+        {
+            Console.TreatControlCAsInput = false;
+        }
     }
 
     public void Dispose()
     {
         if (_consoleEncoding is not null)
             Console.OutputEncoding = _consoleEncoding;
+    }
+
+    // A blocked read cannot be canceled, and would take the first key of the shell's next line.
+    private static async Task<ConsoleKeyInfo> PollKeyAsync(CancellationToken cancellationToken)
+    {
+        while (!Console.KeyAvailable)
+            await Task.Delay(15, cancellationToken);
+        return Console.ReadKey(intercept: true);
     }
 
     [DllImport("libc", EntryPoint = "poll")]
@@ -114,13 +133,14 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
 
     private sealed class Signals : IDisposable
     {
+        private readonly ProcessTerminal _terminal;
         private readonly CancellationTokenSource _source;
         private readonly PosixSignalRegistration _interrupt;
         private readonly PosixSignalRegistration _terminate;
 
-        public Signals(CancellationTokenSource source)
+        public Signals(ProcessTerminal terminal, CancellationTokenSource source)
         {
-            _source = source;
+            (_terminal, _source) = (terminal, source);
             _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle);
             _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);
         }
@@ -133,6 +153,7 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
 
         private void Handle(PosixSignalContext signal)
         {
+            _terminal.IsTerminating |= signal.Signal == PosixSignal.SIGTERM;
             signal.Cancel = !_source.IsCancellationRequested;
             _ = _source.CancelAsync();
         }

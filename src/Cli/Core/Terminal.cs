@@ -30,6 +30,12 @@ internal class Terminal
     /// <summary>Whether standard output is a pipe that its reader has closed.</summary>
     public virtual bool IsOutputClosed => false;
 
+    /// <summary>Whether a key is waiting, as it is while text is pasted.</summary>
+    public virtual bool IsKeyAvailable => false;
+
+    /// <summary>Whether SIGTERM has arrived. Unlike Ctrl+C, it also ends the shell.</summary>
+    public bool IsTerminating { get; protected set; }
+
     /// <summary>Returns an environment variable, or null if it is missing or blank.</summary>
     public string? Variable(string name) => Variables.TryGetValue(name, out string? value) && !string.IsNullOrWhiteSpace(value) ? value : null;
 
@@ -45,6 +51,20 @@ internal class Terminal
 
     /// <summary>Cancels the source on SIGINT or SIGTERM until the result is disposed. A second signal ends the process.</summary>
     public virtual IDisposable? OnInterrupt(CancellationTokenSource source) => null;
+
+    /// <summary>Reads a key for the line editor. Ctrl+C is a key here, and the end of the input is Ctrl+D.</summary>
+    public virtual async Task<ConsoleKeyInfo> ReadKeyAsync(CancellationToken cancellationToken)
+    {
+        Decoder decoder = Encoding.UTF8.GetDecoder();
+        (byte[] next, char[] decoded) = (new byte[1], new char[2]);
+        while (await Input.ReadAsync(next, cancellationToken) > 0)
+        {
+            if (decoder.GetChars(next, decoded, flush: false) > 0)
+                return new(decoded[0], ConsoleKey.None, shift: false, alt: false, control: false);
+        }
+
+        return new('\u0004', ConsoleKey.D, shift: false, alt: false, control: true);
+    }
 
     /// <summary>Reads the answer to a prompt, or null at the end of the input. A hidden answer is not echoed.</summary>
     public virtual async Task<string?> ReadLineAsync(bool hidden, CancellationToken cancellationToken)

@@ -50,7 +50,10 @@ internal static class Tool
     {
         int code = CliException.CodeOf(exception);
         if (code != ExitCodes.OutputClosed)
-            output.Error(code, code == ExitCodes.Unexpected && exception is not CliException ? exception.ToString() : exception.Message);
+            output.Error(code, code == ExitCodes.Unexpected && exception is not CliException ? exception.ToString() : InToolTerms(exception.Message));
         return code;
     }
+
+    // The SDK's messages name its own option.
+    private static string InToolTerms(string message) => message.Replace("MaxRequestSize", "--max-request-size", StringComparison.Ordinal);
 }

@@ -2,9 +2,13 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>The commands of this area.</summary>
+/// <summary>The commands that read and write znodes.</summary>
 internal static class ZnodeCommands
 {
     /// <summary>Creates the commands, in the order in which the help lists them.</summary>
-    public static IEnumerable<Command> All() => [new ListCommand(), new GetCommand()];
+    public static IEnumerable<Command> All() =>
+    [
+        new ListCommand(), new TreeCommand(), new GetCommand(), new SetCommand(), new CreateCommand(), new RemoveCommand(), new StatCommand(),
+        AclShowCommand.CreateGroup(), new FindCommand(), new WatchCommand(), new ExportCommand(), new ImportCommand(),
+    ];
 }

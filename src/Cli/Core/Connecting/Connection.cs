@@ -7,6 +7,9 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 {
     public const string DefaultServer = "127.0.0.1:2181";
 
+    private static readonly TimeSpan MinimumAttempt = TimeSpan.FromSeconds(1.5);
+
+    private int _attempts;
     private ConnectionContext? _settings;
     private ConnectionContext? _withSecrets;
     private CoordinationClient? _client;
@@ -52,22 +55,27 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         {
             CoordinationOptions options = await CreateOptionsAsync(cancellationToken);
             configure?.Invoke(options);
+
+            // The client allows each server its whole ConnectTimeout. One silent server must leave time to try the others.
+            int servers = options.ConnectionString.Split('/')[0].Split(',', StringSplitOptions.RemoveEmptyEntries).Length;
+            _attempts = Math.Max(1, Math.Min(servers, (int)(options.ConnectTimeout / MinimumAttempt)));
+            options.ConnectTimeout /= _attempts;
             _client = ClientSettings.CreateClient(options);
         }
 
-        try
+        using ProgressLine progress = output.Progress("Connecting");
+        for (int attempt = 1; ; attempt++)
         {
-            using ProgressLine progress = output.Progress("Connecting");
-            await _client.ConnectAsync(cancellationToken);
-            return _client;
-        }
-        catch (ConnectionUnavailableException e)
-        {
-            string advice = _settings?.Server is null
-                ? "Start a server with 'coordination serve', or name one with --server, COORDINATION_SERVER or a context."
-                : "Check the address and the TLS options, and that the ensemble has a quorum.";
-            throw new CliException(
-                ExitCodes.CannotConnect, $"Cannot connect to {_settings?.Server ?? DefaultServer}. {_client.ConnectionProblem} {advice}", e);
+            try
+            {
+                await _client.ConnectAsync(cancellationToken);
+                return _client;
+            }
+            catch (ConnectionUnavailableException e)
+            {
+                if (attempt == _attempts)
+                    throw new CliException(ExitCodes.CannotConnect, DescribeFailure(_client), e);
+            }
         }
     }
 
@@ -91,9 +99,34 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     public static async Task<string> ReadSecretAsync(Terminal terminal, string file, CancellationToken cancellationToken) =>
         InputFile.Decode(await InputFile.ReadAsync(terminal, file, 64 * 1024, cancellationToken), file).Trim('\r', '\n') is [_, ..] secret
             ? secret
-            : throw CliException.Usage($"The password file {file} is empty.");
+            : throw CliException.Usage($"{InputFile.NameOf(file)} contains no password.");
+
+    /// <summary>Returns the user's password from the settings, their password file or a prompt.</summary>
+    public static async Task<string> ReadPasswordAsync(ConnectionContext settings, Terminal terminal, Output output, CancellationToken cancellationToken)
+    {
+        if (settings.Password is not null)
+            return settings.Password;
+        if (settings.PasswordFile is not null)
+            return await ReadSecretAsync(terminal, settings.PasswordFile, cancellationToken);
+        if (!terminal.IsInputTerminal)
+            throw CliException.Usage($"The user '{settings.User}' has no password. Set COORDINATION_PASSWORD or pass --password-file.");
+
+        output.Prompt($"Password for {settings.User}: ");
+        return await terminal.ReadLineAsync(hidden: true, cancellationToken) is [_, ..] typed ? typed : throw CliException.Usage("The password is empty.");
+    }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private string DescribeFailure(CoordinationClient client)
+    {
+        string cause = client.ConnectionProblem is { } problem && problem.StartsWith("Tried", StringComparison.Ordinal)
+            ? problem
+            : $"No server answered within {_settings?.ConnectTimeout ?? "5s"}.";
+        string advice = _settings?.Server is null
+            ? "Start a server with 'coordination serve', or name one with --server, COORDINATION_SERVER or a context."
+            : "Check the address and the TLS options, and that the ensemble has a quorum.";
+        return $"Cannot connect to {_settings?.Server ?? DefaultServer}. {cause} {advice}";
+    }
 
     private async Task<ConnectionContext> GetSecretsAsync(CancellationToken cancellationToken)
     {
@@ -106,16 +139,8 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             settings = settings with { TlsKeyPassword = await ReadSecretAsync(terminal, keyFile, cancellationToken) };
         if (settings is { User: null } && request.Flags.PasswordFile is not null)
             throw CliException.Usage("--password-file needs a user. Pass --user or set COORDINATION_USER.");
-        if (settings is { User: not null, Password: null, PasswordFile: { } file })
-            settings = settings with { Password = await ReadSecretAsync(terminal, file, cancellationToken) };
-        if (settings is { User: { } user, Password: null })
-        {
-            if (!terminal.IsInputTerminal)
-                throw CliException.Usage($"The user '{user}' has no password. Set COORDINATION_PASSWORD or pass --password-file.");
-            output.Prompt($"Password for {user}: ");
-            settings = settings with { Password = await terminal.ReadLineAsync(hidden: true, cancellationToken) ?? "" };
-        }
-
+        if (settings.User is not null)
+            settings = settings with { Password = await ReadPasswordAsync(settings, terminal, output, cancellationToken) };
         return _withSecrets = settings;
     }
 }

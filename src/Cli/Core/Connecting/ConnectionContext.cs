@@ -1,3 +1,7 @@
+using System.Text.Json.Serialization;
+using Coordination.Client;
+using Coordination.Protocol;
+
 namespace Coordination.Cli;
 
 /// <summary>The settings of a connection, from a context file, the environment or the command line. Null means not set.</summary>
@@ -42,6 +46,19 @@ internal sealed record ConnectionContext
 
     /// <summary>The servers' <c>jute.maxbuffer</c>, if it was raised.</summary>
     public int? MaxRequestSize { get; init; }
+
+    /// <summary>The largest request that the client sends, in bytes.</summary>
+    [JsonIgnore]
+    public int RequestLimit => MaxRequestSize ?? DefaultRequestLimit;
+
+    private static int DefaultRequestLimit { get; } = new CoordinationOptions().MaxRequestSize;
+
+    /// <summary>Returns the path as the servers see it, with the chroot of the connection string.</summary>
+    public string ToServerPath(ZnodePath path) =>
+        Server?.IndexOf('/') is >= 0 and int slash ? Server[slash..].TrimEnd().TrimEnd('/') + path.Value : path.Value;
+
+    /// <summary>Whether the path is the servers' own <c>/zookeeper</c> or under it.</summary>
+    public bool IsSystemPath(ZnodePath path) => (ToServerPath(path) + "/").StartsWith("/zookeeper/", StringComparison.Ordinal);
 
     /// <summary>Fills what is not set from <paramref name="other"/>. A password is not taken from settings for another user.</summary>
     public ConnectionContext Over(ConnectionContext other)

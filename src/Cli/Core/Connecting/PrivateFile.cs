@@ -6,14 +6,21 @@ namespace Coordination.Cli;
 internal static class PrivateFile
 {
     /// <summary>Creates or replaces the file in one step, and creates its directory if necessary.</summary>
-    public static void Write(string path, string text)
+    public static void Write(string path, string text) => Write(path, [text]);
+
+    /// <summary>Creates or replaces the file with the concatenated parts.</summary>
+    public static void Write(string path, IEnumerable<string> parts)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         string temporary = $"{path}.{Guid.NewGuid():N}.tmp";
         try
         {
             using (FileStream stream = Create(temporary))
-                stream.Write(Encoding.UTF8.GetBytes(text));
+            {
+                foreach (string part in parts)
+                    stream.Write(Encoding.UTF8.GetBytes(part));
+            }
+
             File.Move(temporary, path, overwrite: true);
         }
         finally

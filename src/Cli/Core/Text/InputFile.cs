@@ -11,11 +11,14 @@ internal static class InputFile
 
     private static readonly JsonDocumentOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
+    /// <summary>Returns the name of a file for the start of a message.</summary>
+    public static string NameOf(string file) => file == "-" ? "Standard input" : file;
+
     /// <summary>Reads a file, or standard input for <c>-</c>, and refuses more than <paramref name="limit"/> bytes.</summary>
     public static async Task<byte[]> ReadAsync(Terminal terminal, string file, int limit, CancellationToken cancellationToken)
     {
         if (file == "-")
-            return await ReadAsync(terminal.Input, "Standard input", limit, cancellationToken);
+            return await ReadAsync(terminal.Input, NameOf(file), limit, cancellationToken);
 
         string path = terminal.ResolveFile(file);
         try

@@ -144,6 +144,9 @@ internal sealed class Output(Terminal terminal, bool isJson)
     public ProgressLine Progress(string activity, long? total = null, bool inBytes = false) =>
         new(terminal.IsErrorTerminal ? Status : null, SafeText.Line(activity), inBytes) { Total = total };
 
+    /// <summary>Returns JSON on one line, without a line break.</summary>
+    public static string ToJsonLine(object? value) => Serialize(value, OneLine).TrimEnd('\r', '\n');
+
     private static string Serialize(object? value, JsonSerializerOptions options)
     {
         // The encoder escapes control characters, but not those that reorder text.

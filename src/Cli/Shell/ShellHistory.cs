@@ -1,0 +1,48 @@
+namespace Coordination.Cli.Shell;
+
+/// <summary>The latest lines that the user typed. The file is private, because values can be secret.</summary>
+internal sealed class ShellHistory
+{
+    private const int MaxLines = 1000;
+    private const int MaxLineLength = 4096;
+
+    private readonly Output _output;
+    private string? _file;
+
+    public ShellHistory(string? directory, Output output)
+    {
+        _output = output;
+        _file = directory is null ? null : Path.Combine(directory, "history");
+        Access(file => Lines.AddRange(Read(file)));
+    }
+
+    /// <summary>The lines, oldest first.</summary>
+    public List<string> Lines { get; } = [];
+
+    public void Add(string line)
+    {
+        if (line is "" or [' ', ..] || (Lines is [.., var last] && last == line))
+            return;
+
+        // The file is read again, because another shell may have added to it.
+        Lines.Add(line);
+        if (line.Length <= MaxLineLength)
+            Access(file => PrivateFile.Write(file, Read(file).Append(line).TakeLast(MaxLines).Select(static saved => saved + "\n")));
+    }
+
+    private static string[] Read(string file) => File.Exists(file) ? File.ReadAllLines(file) : [];
+
+    private void Access(Action<string> action)
+    {
+        try
+        {
+            if (_file is not null)
+                action(_file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _file = null;
+            _output.Warning($"The history is not saved. {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Buffers.Text;
+using System.Text.RegularExpressions;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>Reads and writes ACL entries as <c>scheme:id:permissions</c>, the form that Apache's shell uses.</summary>
+internal static partial class AclText
+{
+    private static readonly (char Letter, Permissions Permission)[] Letters =
+        [('c', Permissions.Create), ('d', Permissions.Delete), ('r', Permissions.Read), ('w', Permissions.Write), ('a', Permissions.Admin)];
+
+    // An x509 id contains commas, so only a comma between permissions and a scheme separates entries.
+    [GeneratedRegex(@"(?<=:[cdrwa]{1,5})\s*,\s*(?=\w+:)", RegexOptions.IgnoreCase, 10_000)]
+    private static partial Regex Separator { get; }
+
+    public static string Format(Acl entry) => $"{entry.Scheme}:{entry.Id}:{Format(entry.Permissions)}";
+
+    public static string Format(Permissions permissions) =>
+        string.Concat(Letters.Where(letter => permissions.HasFlag(letter.Permission)).Select(static letter => letter.Letter));
+
+    /// <summary>Whether the server hid the entry's hash, as it does from clients without the ADMIN permission.</summary>
+    public static bool IsMasked(Acl entry) => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true;
+
+    /// <summary>Parses entries. A message never quotes an id, because a mistaken one may contain a password.</summary>
+    public static Acl[] Parse(IEnumerable<string> texts) => [.. texts.SelectMany(static text => Separator.Split(text.Trim())).Select(ParseEntry)];
+
+    private static Acl ParseEntry(string text)
+    {
+        (int first, int last) = (text.IndexOf(':'), text.LastIndexOf(':'));
+        string letters = text[(last + 1)..].ToLowerInvariant();
+        if (first <= 0 || first == last || letters.Any(static c => !"cdrwa".Contains(c)))
+            throw CliException.Usage("An ACL entry must be scheme:id:permissions with the letters c, d, r, w and a, such as world:anyone:r.");
+
+        Permissions permissions = Letters.Where(l => letters.Contains(l.Letter)).Aggregate(Permissions.None, static (all, l) => all | l.Permission);
+        var entry = new Acl(permissions, text[..first], text[(first + 1)..last]);
+
+        // The server accepts any text as a hash, and nobody could then authenticate as the entry's user.
+        return entry.Scheme != "digest" || (entry.Id!.Split(':') is [_, var hash] && Base64.IsValid(hash, out int length) && length >= 20)
+            ? entry
+            : throw CliException.Usage("A digest entry needs a password hash: digest:USER:HASH:permissions. 'coordination acl digest USER' prints it.");
+    }
+}

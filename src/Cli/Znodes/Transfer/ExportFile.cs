@@ -1,0 +1,129 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>A znode in an export. A null ACL is the open one.</summary>
+internal sealed record ExportedZnode(ZnodePath Path, byte[] Data, IReadOnlyList<Acl>? Acl);
+
+/// <summary>The format of <c>export</c> and <c>import</c>: JSON with one znode on each line, so that exports can be compared and edited.</summary>
+internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Znodes)
+{
+    private const int Version = 1;
+
+    public static IEnumerable<string> Format(ZnodePath root, IReadOnlyList<WalkedZnode> znodes)
+    {
+        yield return "{";
+        yield return $"  \"version\": {Version},";
+        yield return $"  \"root\": {Output.ToJsonLine(root)},";
+        yield return "  \"znodes\": [";
+        for (int i = 0; i < znodes.Count; i++)
+        {
+            WalkedZnode znode = znodes[i];
+            var json = new ZnodeJson(znode.Path.Value) { Acl = znode.Acl.SequenceEqual(Acl.Open) ? null : [.. znode.Acl.Select(AclText.Format)] };
+            yield return $"    {Output.ToJsonLine(json.WithValue(znode.Data))}{(i < znodes.Count - 1 ? "," : "")}";
+        }
+
+        yield return "  ]";
+        yield return "}";
+    }
+
+    /// <summary>Reads and validates a whole export.</summary>
+    public static ExportFile Parse(string text, string name, bool withAcl)
+    {
+        using JsonDocument document = InputFile.ParseJson(text, name);
+        JsonElement top = document.RootElement;
+        if (top.ValueKind != JsonValueKind.Object || !top.TryGetProperty("znodes", out JsonElement list) || list.ValueKind != JsonValueKind.Array)
+            throw CliException.Usage($"{name} is not an export: it has no \"znodes\" array. For application settings, use 'coordination config import'.");
+        if (top.TryGetProperty("version", out JsonElement version) && version.ToString() != $"{Version}")
+            throw CliException.Usage($"{name} has a format version that this tool cannot read. Update the tool.");
+        if (!ZnodePath.TryParse(top.TryGetProperty("root", out JsonElement given) ? given.ToString() : "/", null, out ZnodePath root))
+            throw CliException.Usage($"{name}: \"root\" is not a valid znode path.");
+
+        Dictionary<ZnodePath, ExportedZnode> znodes = [];
+        foreach (JsonElement element in list.EnumerateArray())
+        {
+            try
+            {
+                ExportedZnode znode = ParseZnode(element, withAcl);
+                if (!znode.Path.IsAtOrBelow(root))
+                    throw CliException.Usage($"{znode.Path} is not under the root {root}.");
+                if (!znodes.TryAdd(znode.Path, znode))
+                    throw CliException.Usage($"{znode.Path} is listed twice.");
+            }
+            catch (CliException e)
+            {
+                throw CliException.Usage($"{name}, znode {znodes.Count + 1}: {e.Message}", e);
+            }
+        }
+
+        return new(root, [.. znodes.Values]);
+    }
+
+    /// <summary>Returns the znodes as they would be under another root.</summary>
+    public ExportFile MoveTo(ZnodePath root) => new(
+        root, [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);
+
+    private static ExportedZnode ParseZnode(JsonElement element, bool withAcl)
+    {
+        if (element.ValueKind != JsonValueKind.Object)
+            throw CliException.Usage("It must be an object with a \"path\".");
+
+        string? path = null;
+        byte[]? data = null;
+        IReadOnlyList<Acl>? acl = null;
+        foreach (JsonProperty property in element.EnumerateObject().Where(static p => p.Value.ValueKind != JsonValueKind.Null))
+        {
+            switch (property.Name)
+            {
+                case "path":
+                    path = Text(property.Value, "path");
+                    break;
+                case "value" or "base64" when data is not null:
+                    throw CliException.Usage("It has more than one value.");
+                case "value":
+                    data = Encoding.UTF8.GetBytes(Text(property.Value, "value"));
+                    break;
+                case "base64":
+                    data = ValueInput.FromBase64(Text(property.Value, "base64"));
+                    break;
+                case "acl":
+                    acl = withAcl ? ParseAcl(property.Value) : null;
+                    break;
+                default:
+                    throw CliException.Usage($"The property \"{property.Name}\" is unknown. Use path, value, base64 and acl.");
+            }
+        }
+
+        return ZnodePath.Violation(path) is { } reason
+            ? throw CliException.Usage($"The path '{path}' is not valid: {reason}.")
+            : new(new(path!), data ?? [], acl);
+    }
+
+    private static Acl[] ParseAcl(JsonElement list)
+    {
+        try
+        {
+            return list.ValueKind == JsonValueKind.Array && list.GetArrayLength() > 0
+                ? AclText.Parse(list.EnumerateArray().Select(static entry => Text(entry, "acl")))
+                : throw CliException.Usage("\"acl\" must be an array with at least one entry.");
+        }
+        catch (CliException e)
+        {
+            throw CliException.Usage($"{e.Message} To import without ACLs, pass --no-acl.", e);
+        }
+    }
+
+    private static string Text(JsonElement element, string name)
+    {
+        try
+        {
+            return element.GetString() ?? "";
+        }
+        catch (InvalidOperationException e)
+        {
+            throw CliException.Usage($"\"{name}\" must be valid text in double quotes.", e);
+        }
+    }
+}

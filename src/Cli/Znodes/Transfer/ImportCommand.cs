@@ -1,0 +1,78 @@
+using System.CommandLine;
+using Coordination.Client;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>Creates the znodes of an export.</summary>
+internal sealed class ImportCommand : CliCommand
+{
+    private readonly Argument<string> _file = new("file") { Description = "A file that 'export' wrote, or - for standard input." };
+    private readonly Option<string> _to = new("--to") { Description = "The new path of the exported root.", HelpName = "path" };
+    private readonly Option<bool> _overwrite = ZnodeOptions.Flag("--overwrite", "Replace existing values that differ.");
+    private readonly Option<bool> _skip = ZnodeOptions.Flag("--skip-existing", "Keep existing values that differ.");
+    private readonly Option<bool> _noAcl = ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes that everyone can access.");
+    private readonly Option<bool> _dryRun = ZnodeOptions.Flag("--dry-run", "Show what would change, and change nothing.");
+
+    public ImportCommand()
+        : base("import", "Create the znodes of an export.", "coordination import app.json", "coordination import app.json --to /staging/app --overwrite") =>
+        AddAll(_file, _to, _overwrite, _skip, _noAcl, _dryRun);
+
+    public override string Remarks => """
+        If an existing znode has another value, nothing is imported unless you pass --overwrite or --skip-existing.
+        An import never deletes a znode or changes the ACL of an existing one.
+        """;
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        ZnodeOptions.RefuseTogether(call, _overwrite, _skip);
+        string file = call.Get(_file);
+        ExportFile export = ExportFile.Parse(await call.ReadTextAsync(file, cancellationToken), InputFile.NameOf(file), !call.Get(_noAcl));
+        export = call.Get(_to) is { } to ? export.MoveTo(call.ResolvePath(to)) : export;
+        ImportPlan plan = await ImportPlan.CreateAsync(call, export, cancellationToken);
+        bool overwrite = call.Get(_overwrite);
+        string[] different = [.. plan.Different.Select(static change => change.Znode.Path.Value)];
+        if (different.Length > 0 && !overwrite && !call.Get(_skip))
+        {
+            throw new CliException(ExitCodes.Conflict, $"Nothing was imported, because it would change {Formats.Count(different.Length, "existing value")}: "
+                + $"{ZnodeOptions.Some(different)}. Pass --overwrite or --skip-existing.");
+        }
+
+        bool dryRun = call.Get(_dryRun);
+        if (!dryRun)
+            await WriteAsync(call, plan, overwrite, cancellationToken);
+        else if (!call.Json)
+            call.Output.Lines([.. plan.Missing.Select(static z => $"create {z.Path}"), .. different.Select(path => $"{(overwrite ? "update" : "skip")} {path}")]);
+
+        (int updated, int skipped) = overwrite ? (different.Length, 0) : (0, different.Length);
+        call.Output.Result(
+            new { export.Root, Created = plan.Missing.Count, Updated = updated, Skipped = skipped, plan.Unchanged, DryRun = dryRun },
+            $"{(dryRun ? "Would import" : "Imported")} {export.Root}: {plan.Missing.Count:N0} created, {updated:N0} updated, {skipped:N0} skipped, "
+                + $"{plan.Unchanged:N0} unchanged.");
+        return ExitCodes.Success;
+    }
+
+    private static async Task WriteAsync(Invocation call, ImportPlan plan, bool overwrite, CancellationToken cancellationToken)
+    {
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        List<BatchedWrite> writes = plan.ToWrites(overwrite);
+        using ProgressLine progress = call.Output.Progress("Importing", writes.Count);
+        var writer = new BatchWriter(client, progress);
+        try
+        {
+            await writer.WriteAsync(writes, cancellationToken);
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        {
+            call.Output.Note($"Stopped after {writer.Applied:N0} of {Formats.Count(writes.Count, "write")}. Run the import again to continue.");
+            throw;
+        }
+        finally
+        {
+            // Also after a failure or Ctrl+C, so that no znode keeps a wider ACL than the exported one.
+            var created = writes.Take(writer.Applied).Select(static write => write.Path).ToHashSet();
+            IEnumerable<ExportedZnode> widened = plan.Widened.Where(znode => created.Contains(znode.Path));
+            await SubtreeWalker.PipelineAsync(widened, z => client.SetAclAsync(z.Path, z.Acl!, 0, CancellationToken.None).AsTask())
+                .CountAsync(CancellationToken.None);
+        }
+    }
+}

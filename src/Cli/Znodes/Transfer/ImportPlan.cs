@@ -1,0 +1,119 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>The difference between an export and the server, found before anything is written.</summary>
+internal sealed class ImportPlan
+{
+    // The bytes of a setData request besides its path and value, and what a create needs beyond that for a typical ACL.
+    private const int SetOverhead = 20;
+    private const int CreateAllowance = 1024;
+
+    private readonly HashSet<ZnodePath> _parents = [];
+    private readonly ConnectionContext _settings;
+
+    private ImportPlan(ConnectionContext settings) => _settings = settings;
+
+    /// <summary>The znodes that do not exist, parents first.</summary>
+    public List<ExportedZnode> Missing { get; } = [];
+
+    /// <summary>The znodes that have another value, with their current version.</summary>
+    public List<(ExportedZnode Znode, int Version)> Different { get; } = [];
+
+    public int Unchanged { get; private set; }
+
+    /// <summary>The new parents that are created with one more ACL entry, because their own ACL may not let the client add children.</summary>
+    public IEnumerable<ExportedZnode> Widened => Missing.Where(NeedsWiderAcl);
+
+    private bool HasIdentity => (_settings.User ?? _settings.TlsCert) is not null || _settings.Auth is not (null or "digest");
+
+    public static async Task<ImportPlan> CreateAsync(Invocation call, ExportFile export, CancellationToken cancellationToken)
+    {
+        var plan = new ImportPlan(await call.Connection.GetSettingsAsync(cancellationToken));
+        Dictionary<ZnodePath, ExportedZnode> listed = export.Znodes.ToDictionary(static znode => znode.Path);
+        foreach (ExportedZnode znode in export.Znodes)
+        {
+            plan.Validate(znode);
+            for (ZnodePath path = znode.Path; !path.IsRoot && plan._parents.Add(path.Parent);)
+                path = path.Parent;
+        }
+
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        ZnodePath[] paths = [.. listed.Keys.Union(plan._parents).Order(SubtreeWalker.TreeOrder)];
+        HashSet<ZnodePath> absent = [];
+        using ProgressLine progress = call.Output.Progress("Comparing", paths.Length);
+        await foreach ((ZnodePath path, Znode? current) in SubtreeWalker.PipelineAsync(paths, ReadAsync).WithCancellation(cancellationToken))
+        {
+            progress.Advance();
+            ExportedZnode? wanted = listed.GetValueOrDefault(path);
+            if (current is null && absent.Add(path))
+                plan.Missing.Add(wanted ?? new(path, [], null));
+            else if (current!.Stat.EphemeralOwner != 0 && plan._parents.Contains(path))
+                throw new CliException(ExitCodes.Conflict, $"{path} is ephemeral, so it cannot have children. Nothing was imported.");
+            else if (wanted is not null && !current.Data.Span.SequenceEqual(wanted.Data))
+                plan.Different.Add((wanted, current.Stat.Version));
+            else if (wanted is not null)
+                plan.Unchanged++;
+        }
+
+        return plan;
+
+        // A parent that the export does not list only has to exist, which the client may be unable to read.
+        async Task<(ZnodePath, Znode?)> ReadAsync(ZnodePath path)
+        {
+            try
+            {
+                return (path, !path.IsRoot && absent.Contains(path.Parent) ? null : await client.TryGetAsync(path, cancellationToken));
+            }
+            catch (AccessDeniedException) when (!listed.ContainsKey(path))
+            {
+                return (path, new(path, default, default));
+            }
+        }
+    }
+
+    /// <summary>Returns the writes. An update fails if the znode changed after the comparison.</summary>
+    public List<BatchedWrite> ToWrites(bool overwrite)
+    {
+        List<BatchedWrite> writes = [];
+        foreach (ExportedZnode znode in Missing)
+        {
+            Acl creator = new(Permissions.Create | Permissions.Admin, HasIdentity ? "auth" : "world", HasIdentity ? "" : "anyone");
+            var options = new CreateOptions { Acl = NeedsWiderAcl(znode) ? [.. znode.Acl!, creator] : znode.Acl };
+
+            // The largest values fit into a setData request but not into a create request.
+            bool isTight = SizeOf(znode) + CreateAllowance > _settings.RequestLimit && znode.Acl is null;
+            writes.Add(new(WriteKind.Create, znode.Path, isTight ? default : znode.Data.AsMemory(), Options: options));
+            if (isTight)
+                writes.Add(new(WriteKind.Set, znode.Path, znode.Data, Version: 0));
+        }
+
+        if (overwrite)
+            writes.AddRange(Different.Select(static change => new BatchedWrite(WriteKind.Set, change.Znode.Path, change.Znode.Data, change.Version)));
+        return writes;
+    }
+
+    private static bool GrantsEveryone(IReadOnlyList<Acl> acl, Permissions permission) =>
+        acl.Any(entry => entry.Scheme == "world" && entry.Permissions.HasFlag(permission));
+
+    // Without an identity the extra entry applies to everyone, so it is never added to a znode that is secret.
+    private bool NeedsWiderAcl(ExportedZnode znode) =>
+        znode.Acl is { } acl && _parents.Contains(znode.Path) && !GrantsEveryone(acl, Permissions.Create)
+        && (HasIdentity || GrantsEveryone(acl, Permissions.Read));
+
+    private long SizeOf(ExportedZnode znode) =>
+        (long)SetOverhead + Encoding.UTF8.GetByteCount(_settings.ToServerPath(znode.Path)) + znode.Data.Length;
+
+    private void Validate(ExportedZnode znode)
+    {
+        if (_settings.IsSystemPath(znode.Path))
+            throw CliException.Usage($"{znode.Path} belongs to the server. Nothing was imported.");
+        if (SizeOf(znode) > _settings.RequestLimit)
+        {
+            throw CliException.Usage($"The value of {znode.Path} has {znode.Data.Length:N0} bytes, which exceeds the request limit. "
+                + "Nothing was imported. If the servers allow larger requests, pass --max-request-size.");
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.CommandLine;
+using System.Text;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>The ways in which <c>set</c> and <c>create</c> receive a value: as an argument, from a file or from standard input.</summary>
+internal sealed class ValueInput
+{
+    private readonly Argument<string?> _value = new("value")
+    {
+        Description = "The value as text, or - to read standard input.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string> _file = new("--file", "-f") { Description = "Store the exact bytes of this file.", HelpName = "file" };
+    private readonly Option<bool> _text = ZnodeOptions.Flag("--text", "Convert the file or input to UTF-8 without a byte-order mark.");
+    private readonly Option<bool> _base64 = ZnodeOptions.Flag("--base64", "Decode the value from Base64.");
+
+    public Symbol[] Symbols => [_value, _file, _text, _base64];
+
+    /// <summary>Returns the value, or null if the command line names none.</summary>
+    public async Task<byte[]?> ReadAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        string? value = call.Get(_value);
+        if (value is not null && call.Get(_file) is not null)
+            throw CliException.Usage("Give either a value or --file, not both.");
+        if ((value == "-" ? value : call.Get(_file)) is { } file)
+            return await ReadFileAsync(call, file, cancellationToken);
+        return value is null ? null : call.Get(_base64) ? FromBase64(value) : Encoding.UTF8.GetBytes(value);
+    }
+
+    public async Task<byte[]> ReadFileAsync(Invocation call, string file, CancellationToken cancellationToken)
+    {
+        if (file == "-" && call.InShell)
+            throw CliException.Usage("The shell reads its commands from standard input. Give the value as an argument or with --file.");
+
+        // Encoded input can be four times the size of the value. The client checks the final size.
+        bool isEncoded = call.Get(_text) || call.Get(_base64);
+        long limit = (await call.Connection.GetSettingsAsync(cancellationToken)).RequestLimit * (isEncoded ? 4L : 1);
+        byte[] bytes = await InputFile.ReadAsync(call.Terminal, file, (int)Math.Min(limit, InputFile.DefaultLimit), cancellationToken);
+        string name = InputFile.NameOf(file);
+        if (isEncoded)
+            return call.Get(_base64) ? FromBase64(InputFile.Decode(bytes, name)) : Encoding.UTF8.GetBytes(InputFile.Decode(bytes, name));
+        if (bytes is [0xef, 0xbb, 0xbf, ..] or [0xff, 0xfe, ..] or [0xfe, 0xff, ..])
+            call.Output.Warning($"{name} starts with a byte-order mark, which is stored too. To store plain UTF-8, pass --text.");
+        return bytes;
+    }
+
+    public static byte[] FromBase64(string text)
+    {
+        try
+        {
+            return Convert.FromBase64String(text);
+        }
+        catch (FormatException e)
+        {
+            throw CliException.Usage("The value is not valid Base64.", e);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using System.CommandLine;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>Creates the arguments and options that several znode commands share.</summary>
+internal static class ZnodeOptions
+{
+    public static Argument<string> Path() => new("path") { Description = "The znode." };
+
+    /// <summary>Creates a path that defaults to the root, or to the current path in the shell.</summary>
+    public static Argument<string?> OptionalPath() => new("path") { Description = "The znode. The default is /.", Arity = ArgumentArity.ZeroOrOne };
+
+    /// <summary>Creates a flag that never takes the next word as its value.</summary>
+    public static Option<bool> Flag(string name, string description, params string[] aliases) =>
+        new(name, aliases) { Description = description, Arity = ArgumentArity.Zero };
+
+    /// <summary>Creates an option for a whole number of at least <paramref name="minimum"/>.</summary>
+    public static Option<int?> Number(string name, string description, int minimum, params string[] aliases) => new(name, aliases)
+    {
+        Description = description,
+        HelpName = "n",
+        CustomParser = result =>
+        {
+            if (int.TryParse(result.Tokens[0].Value, out int number) && number >= minimum)
+                return number;
+            result.AddError($"{name} needs a whole number of at least {minimum}, but is '{result.Tokens[0].Value}'.");
+            return null;
+        },
+    };
+
+    public static Option<int?> Depth() => Number("--depth", "The number of levels to read under the path. The default is all.", 0, "-d");
+
+    public static Option<int?> IfVersion() => Number("--if-version", "Fail unless the znode has this version.", 0);
+
+    /// <summary>Throws if more than one of the options is given.</summary>
+    public static void RefuseTogether(Invocation call, params Option[] options)
+    {
+        if (options.Where(option => call.Parsed.GetResult(option) is { Implicit: false }).ToArray() is [var first, var second, ..])
+            throw CliException.Usage($"{first.Name} cannot be combined with {second.Name}.");
+    }
+
+    /// <summary>Reports the znodes that a listing could not enter, and returns the exit code of the listing.</summary>
+    public static int ReportUnreadable(IEnumerable<WalkedZnode> znodes)
+    {
+        string[] paths = [.. znodes.Where(static znode => !znode.IsReadable).Select(static znode => znode.Path.Value)];
+        return paths.Length == 0
+            ? ExitCodes.Success
+            : throw new CliException(
+                ExitCodes.AccessDenied, $"The result is incomplete. Access is denied to {Formats.Count(paths.Length, "znode")}: {Some(paths)}.");
+    }
+
+    /// <summary>Lists the first few paths for a message.</summary>
+    public static string Some(IReadOnlyCollection<string> paths) => string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? $" and {paths.Count - 5:N0} more" : "");
+}
