@@ -9,7 +9,6 @@ internal sealed class RemoveCommand : CliCommand
 {
     private const int MaxRounds = 20;
 
-    // An unreadable znode can still be deleted, because the permission to delete is its parent's.
     private static readonly WalkOptions Everything = new() { AllowUnreadable = true };
 
     private readonly Argument<string[]> _paths = new("path") { Description = "The znodes to delete.", Arity = ArgumentArity.OneOrMore };
@@ -69,16 +68,6 @@ internal sealed class RemoveCommand : CliCommand
         return [.. all.DistinctBy(static znode => znode.Path).OrderByDescending(static znode => znode.Path, SubtreeWalker.TreeOrder)];
     }
 
-    // Deleting the readable part of a subtree that cannot be deleted whole would only do damage.
-    private static async Task RefuseHiddenChildrenAsync(CoordinationClient client, List<WalkedZnode> all, CancellationToken cancellationToken)
-    {
-        foreach (WalkedZnode znode in all.Where(static znode => !znode.IsReadable))
-        {
-            if (await client.ExistsAsync(znode.Path, cancellationToken) is { NumChildren: > 0 })
-                throw new CliException(ExitCodes.AccessDenied, $"Access to the children of {znode.Path} is denied. Nothing was deleted.");
-        }
-    }
-
     private async Task<bool> DeleteOneAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {
         try
@@ -95,7 +84,11 @@ internal sealed class RemoveCommand : CliCommand
     private async Task<int> DeleteSubtreesAsync(Invocation call, CoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
     {
         List<WalkedZnode> all = await ListAsync(call, client, roots, call.Get(_ifExists), cancellationToken);
-        await RefuseHiddenChildrenAsync(client, all, cancellationToken);
+
+        // An unreadable znode may have children, and deleting only the rest of the subtree would do damage.
+        if (all.Find(static znode => !znode.IsReadable) is { } hidden)
+            throw new CliException(ExitCodes.AccessDenied, $"Cannot list {hidden.Path}, because its ACL denies access. Nothing was deleted.");
+
         long bytes = all.Sum(static znode => (long)znode.Stat.DataLength);
         int ephemeral = all.Count(static znode => znode.IsEphemeral);
         string names = ZnodeOptions.Some([.. roots.Select(static root => root.Value)]);

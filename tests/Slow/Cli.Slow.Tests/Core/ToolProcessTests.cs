@@ -1,0 +1,84 @@
+using Coordination.Cli.Tests;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Core;
+
+/// <summary>What only a real process shows: signals, pipes and a terminal.</summary>
+public sealed class ToolProcessTests
+{
+    // Runs the shell on a pseudo-terminal. Each step waits for a text and then types.
+    private const string Typist = """
+        import os, pty, sys
+        pid, terminal = pty.fork()
+        if pid == 0:
+            os.execvp("dotnet", ["dotnet", sys.argv[1], "shell"])
+        steps = [
+            ("/> ", "cd /m\t\r"), ("/my app> ", "get g\t\r"), ("\\x1b[31mred", ""), ("app> ", "\x1b[A\r"), ("\\x1b[31mred", ""),
+            ("app> ", "watch .\r"), ("Watching", "\x03"), ("app> ", "rm -r .\r"), ("[y/N]", "n\r"), ("Declined", ""),
+            ("app> ", "create né"), ("create né", "\x1b[Dx\r"), ("/my app/nxé", ""), ("app> ", "\x04"),
+        ]
+        seen = b""
+        for text, keys in steps:
+            while text.encode() not in seen:
+                chunk = os.read(terminal, 4096)
+                os.write(1, chunk)
+                seen += chunk
+            seen = seen.split(text.encode(), 1)[1]
+            os.write(terminal, keys.encode())
+        sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+        """;
+
+    private static readonly string Program = typeof(Tool).Assembly.Location;
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    [Fact]
+    public async Task The_shell_completes_recalls_and_survives_Ctrl_C_on_a_terminal()
+    {
+        Peers.Require(Peer.Kazoo);
+        await using TestTool tool = await TestTool.StartAsync();
+        await tool.SucceedAsync("create", "-p", "/my app/größe", "\u001b[31mred");
+
+        ProcessResult result = await ProcessRunner.RunAsync(Peers.Python, ["-c", Typist, Program], OptionsOf(tool));
+
+        Assert.True(result.ExitCode == 0, result.Everything);
+        Assert.DoesNotContain("\u001b[31m", result.Output, StringComparison.Ordinal);
+        Assert.Equal(["größe", "nxé"], (await tool.SucceedAsync("ls", "/my app")).Lines);
+    }
+
+    [Fact]
+    public async Task A_watch_ends_quietly_when_its_reader_is_gone()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        const string Script = "dotnet \"$0\" watch /zookeeper --initial | head -1; exit ${PIPESTATUS[0]}";
+
+        ProcessResult result = await ProcessRunner.RunAsync("bash", ["-c", Script, Program], OptionsOf(tool));
+
+        Assert.Equal((ExitCodes.OutputClosed, "exists /zookeeper"), (result.ExitCode, result.Output.Trim()));
+        Assert.DoesNotContain("error", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_signal_ends_a_piped_shell_and_closes_its_session()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await using RunningProcess shell = RunningProcess.Start("dotnet", [Program, "shell"], OptionsOf(tool));
+        await shell.WriteInputAsync("create -e /mine\nwatch /mine\n");
+        await shell.WaitForTextAsync("Watching", Limit);
+
+        Assert.True(await shell.StopAsync(Limit));
+
+        Assert.Equal(ExitCodes.Interrupted, shell.ExitCode);
+        await tool.Client.WaitUntilDeletedAsync("/mine").AsTask().WaitAsync(Limit);
+    }
+
+    private static ProcessOptions OptionsOf(TestTool tool) => new()
+    {
+        Timeout = Limit,
+        WorkingDirectory = tool.Directory.Path,
+        Environment = new Dictionary<string, string?>(tool.Variables.Select(static v => new KeyValuePair<string, string?>(v.Key, v.Value)))
+        {
+            ["COORDINATION_CONFIG_DIR"] = tool.Directory.Combine("settings"),
+            ["TERM"] = "xterm",
+        },
+    };
+}
