@@ -1,0 +1,120 @@
+// Shows the view that the URL names, and refreshes it every second while the tab is visible.
+import { read } from './api.js';
+import { configuration } from './configuration.js';
+import { h, hasSelection, update } from './dom.js';
+import { ensemble } from './ensemble.js';
+import { duration, setClock, text } from './format.js';
+import { elections, locks } from './locks.js';
+import { current } from './route.js';
+import { services } from './services.js';
+import { badge, button, empty } from './widgets.js';
+import { search, znodes } from './znodes.js';
+
+const pages = new Map(Object.entries({ locks, elections, services, configuration, znodes, search, ensemble }));
+const interval = 1000;
+const loadingInterval = 100;
+const staleAfter = 5000;
+const [main, heading, content, status, banner] = ['main', 'heading', 'content', 'status', 'banner'].map(id => document.getElementById(id));
+
+let view, parameters, place, timer, reply, failure, shownAt;
+let latestRequest = 0;
+let isPaused = false;
+
+function navigate() {
+    const route = current();
+    const name = pages.has(route.page) ? route.page : 'locks';
+    parameters = route.parameters;
+    view = pages.get(name)(parameters);
+    shownAt = null;
+    isPaused = false;
+
+    // A new filter or page number keeps the heading, so that typing in it continues.
+    const next = JSON.stringify([name, { ...parameters, filter: null, page: null }], (_, value) => value ?? undefined);
+    if (next !== place) {
+        heading.replaceChildren(...view.heading());
+        content.replaceChildren(h('p', { class: 'busy', key: 'loading' }, 'Loading'));
+        if (place && !document.activeElement.closest('#top')) main.focus({ preventScroll: true });
+        scrollTo(0, 0);
+        place = next;
+    }
+    const filter = heading.querySelector('.tools > input');
+    if (filter && filter !== document.activeElement) filter.value = parameters.filter ?? '';
+    for (const tab of document.querySelectorAll('#top nav a')) {
+        tab.ariaCurrent = tab.hash === `#/${view.tab ?? name}` ? 'page' : null;
+        if (tab.ariaCurrent) document.title = `${tab.textContent} · Coordination`;
+    }
+    refresh();
+}
+
+async function refresh() {
+    clearTimeout(timer);
+    const request = ++latestRequest;
+    const outcome = await read(view.source, parameters).catch(error => error);
+    if (request !== latestRequest) return;
+    failure = outcome instanceof Error ? outcome.message : null;
+    if (!failure) reply = outcome;
+    const isLoading = !failure && reply.connected && !reply.error && (!reply.data || reply.data.scan?.isComplete === false);
+    if (!document.hidden && !isPaused) timer = setTimeout(refresh, isLoading ? loadingInterval : interval);
+    if (!failure) show();
+    else if (!shownAt) content.replaceChildren();
+    showStatus();
+}
+
+function show() {
+    setClock(reply.now);
+    if (shownAt && (isPaused || hasSelection(content))) return;
+    if (reply.data) {
+        const hadFocus = content.contains(document.activeElement);
+        update(content, view.render(reply.data, reply));
+        if (hadFocus && !content.contains(document.activeElement)) main.focus({ preventScroll: true });
+        if (reply.connected || view.worksOffline || !shownAt) shownAt = Date.now() - reply.age;
+    } else if (reply.error && !shownAt) {
+        update(content, empty('Cannot show this page', text(reply.error, 1000)));
+    }
+}
+
+function problem() {
+    if (failure) return failure;
+    if (!reply.connected) return `Not connected to a server. ${reply.problem ?? ''}`;
+    if (reply.error && shownAt) return reply.error;
+    return reply.age > staleAfter ? 'The server is slow to respond.' : null;
+}
+
+function showStatus() {
+    if (!reply && !failure) return;
+    const reason = problem();
+    const isHeld = isPaused || hasSelection(content);
+    const [label, tone] = reason ? ['Stale', 'bad'] : isHeld ? ['Paused', 'warn'] : ['Live', 'good'];
+    update(status,
+        reply?.server && h('span', { class: 'muted server', key: 'server', title: 'The connected server' }, reply.server),
+        reply && !reply.canWrite && badge('Read-only'),
+        h('span', { id: 'state', class: `badge dot ${tone}`, key: 'state' }, label),
+        Object.assign(button(isPaused ? 'Resume' : 'Pause', togglePause, 'quiet'), { key: 'pause' }));
+
+    // The age changes every second. Screen readers would announce the alert again each time.
+    update(banner, reason && h('p', null, text(reason, 500),
+        shownAt && (failure || !view.worksOffline) && h('span', { 'aria-hidden': 'true' }, ` The data below is ${duration(Date.now() - shownAt)} old.`)));
+    content.classList.toggle('stale', Boolean(view.worksOffline ? failure : reason));
+}
+
+function togglePause() {
+    isPaused = !isPaused;
+    showStatus();
+    if (!isPaused) refresh();
+}
+
+addEventListener('hashchange', navigate);
+addEventListener('written', () => {
+    isPaused = false;
+    shownAt = null;
+    refresh();
+});
+document.addEventListener('visibilitychange', () => document.hidden || isPaused || refresh());
+document.addEventListener('selectionchange', showStatus);
+document.addEventListener('keydown', event => {
+    if (event.key !== '/' || event.ctrlKey || event.metaKey || event.target.closest('input, textarea, dialog')) return;
+    event.preventDefault();
+    heading.querySelector('input')?.focus();
+});
+document.getElementById('skip').onclick = () => main.focus();
+navigate();

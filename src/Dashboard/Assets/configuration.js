@@ -1,0 +1,41 @@
+import { h } from './dom.js';
+import { create, edit } from './editor.js';
+import { age, size, text } from './format.js';
+import { link } from './route.js';
+import { badge, breadcrumbs, button, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+
+export const configuration = () => ({
+    source: 'configuration',
+    heading: () => title('Configuration', 'The values that your applications load. A saved change reaches them at once.', filter('Filter keys')),
+    render: (data, { canWrite }) => [
+        h('div', { class: 'bar', key: 'bar' },
+            breadcrumbs('configuration', data.path), canWrite && button('Add key', () => create(data.path, true))),
+        data.sections.length > 0 && h('nav', { class: 'chips', key: 'sections', 'aria-label': 'Sections' }, data.sections.map(path =>
+            h('a', { key: path, href: link('configuration', { path }) }, text(path.slice(path.lastIndexOf('/') + 1), 40)))),
+        summary(data.keys.total, 'key', data.scan),
+        data.keys.total > 0
+            ? h('div', { class: 'card', key: 'keys' }, keys(data, canWrite))
+            : data.scan.isComplete && empty('No keys', 'Nothing under ', h('code', null, text(data.path)), ' matches.'),
+        pager(data.keys),
+    ],
+});
+
+function keys(data, canWrite) {
+    const columns = [['Key', 'w35'], ['Value'], ['Version', 'number w8'], ['Changed', 'number w15'], ...canWrite ? [['', 'number w8']] : []];
+    return table('Keys', columns, data.keys.items.map(item => ({
+        key: item.path,
+        cells: [
+            h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.key)),
+            preview(item),
+            item.version,
+            age(item.modified, ' ago'),
+            ...canWrite ? [item.isText && h('button', { type: 'button', 'aria-label': `Edit ${item.key}`, onclick: () => edit(item.path) }, 'Edit')] : [],
+        ],
+    })));
+}
+
+function preview(item) {
+    if (item.preview === '') return muted('empty');
+    if (item.preview != null) return h('code', null, text(item.preview));
+    return [badge(item.label), item.size != null && muted(` ${size(item.size)}`)];
+}

@@ -1,0 +1,82 @@
+import { h } from './dom.js';
+import { count, number, text } from './format.js';
+import { badge, muted, title } from './widgets.js';
+
+const span = 60_000;
+const maxGap = 5000;
+const roles = {
+    Leader: ['Leader', 'info'], Follower: ['Follower', 'good'], Observer: ['Observer', 'good'], Standalone: ['Standalone', 'info'],
+    ReadOnly: ['Read-only', 'warn'], NotServing: ['Not serving', 'warn'], Unreachable: ['No status', 'bad'],
+};
+
+/** The samples of the last minute, by server address. */
+let history = new Map();
+
+export const ensemble = () => ({
+    source: 'ensemble',
+    worksOffline: true,
+    heading: () => title('Ensemble', 'Each server reports its own status. The plots show the last minute.'),
+    render: data => {
+        record(data);
+        const answering = data.servers.filter(server => server.role !== 'Unreachable').length;
+        return [
+            h('p', { class: 'summary', key: 'summary' },
+                h('strong', null, `${answering} of ${count(data.servers.length, 'server')} reporting`),
+                data.hasQuorum ? badge('Accepting writes', 'dot good') : answering > 0 && badge('No quorum', 'dot bad')),
+            h('div', { class: 'members', key: 'members' }, data.servers.map(server => member(server, history.get(server.address)))),
+        ];
+    },
+});
+
+function record({ time, servers }) {
+    history = new Map(servers.map(server => {
+        const samples = (history.get(server.address) ?? []).filter(sample => sample.time > time - span);
+        const last = samples.at(-1);
+
+        // A counter restarts with its server, and the zxid's counter with each epoch.
+        const rate = name => last?.[name] != null && server[name] != null && server[name] >= last[name] && last.epoch === server.epoch
+            ? Math.round((server[name] - last[name]) * 1000 / (time - last.time))
+            : null;
+        if (last?.time !== time) samples.push({ ...server, time, requests: rate('received'), writes: rate('counter') });
+        return [server.address, samples];
+    }));
+}
+
+function plot(label, samples, name, unit = '') {
+    const now = samples.at(-1).time;
+    const top = Math.max(...samples.map(sample => sample[name] ?? 0));
+    const runs = [];
+    samples.forEach((sample, i) => {
+        if (sample[name] == null) return;
+        if (samples[i - 1]?.[name] == null || sample.time - samples[i - 1].time > maxGap) runs.push([]);
+        runs.at(-1).push([(100 - (now - sample.time) * 100 / span).toFixed(1), (38 - sample[name] * 34 / (top || 1)).toFixed(1)]);
+    });
+    const line = run => `M${run[0]}L${run.join(' ')}`;
+    const latest = samples.at(-1)[name];
+    return h('figure', { key: name },
+        h('figcaption', null, muted(label), h('strong', null, number(latest), latest != null && unit)),
+        h('svg', { viewBox: '0 0 100 40', preserveAspectRatio: 'none', role: 'img', 'aria-label': `${label}: at most ${number(top)}${unit}` },
+            h('path', { class: 'area', d: runs.map(run => `${line(run)}V40H${run[0][0]}Z`).join('') }),
+            h('path', { class: 'line', d: runs.map(line).join('') })));
+}
+
+function member(server, samples) {
+    const [role, tone] = roles[server.role];
+    const facts = [
+        ['Last zxid', h('code', null, server.zxid ?? '–')],
+        ['Latency', `${number(server.latency)} ms average, ${number(server.maxLatency)} ms max`],
+        ['Connections', number(server.connections)],
+        ['Outstanding', count(server.outstanding ?? 0, 'request')],
+        ['Znodes', number(server.znodes)],
+        ['Version', text(server.version ?? '–')],
+    ];
+    return h('section', { class: 'card', key: server.address },
+        h('header', null, h('h2', null, server.id ? [`Server ${server.id} `, muted(text(server.address))] : text(server.address)), badge(role, tone)),
+        server.problem && h('p', { class: 'note bad' }, text(server.problem, 500)),
+        h('div', { class: 'plots' },
+            plot('Requests/s', samples, 'requests'),
+            plot('Writes/s', samples, 'writes'),
+            plot('Round trip', samples, 'roundTrip', ' ms'),
+            server.role === 'Standalone' ? plot('Connections', samples, 'connections') : plot('Lag', samples, 'lag')),
+        server.zxid && h('dl', null, facts.map(([name, value]) => [h('dt', null, name), h('dd', null, value)])));
+}

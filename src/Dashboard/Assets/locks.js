@@ -1,0 +1,85 @@
+import { h } from './dom.js';
+import { age, number, text } from './format.js';
+import { link } from './route.js';
+import { badge, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+
+const kinds = { Mutex: 'mutex', ReaderWriterLock: 'reader-writer', Semaphore: 'semaphore', Election: 'latch' };
+const namings = { Kazoo: 'kazoo', Medallion: 'DistributedLock' };
+
+const lockWords = {
+    page: 'locks', title: 'Locks', noun: 'lock', holder: 'Holder', waiters: 'Waiters', waiter: 'Waiting', member: 'contender',
+    description: 'Every lock that has a holder, with its waiters in queue order.',
+    hint: 'A lock appears here while a client holds it.',
+};
+
+const electionWords = {
+    page: 'elections', title: 'Elections', noun: 'election', holder: 'Leader', waiters: 'Next in line', waiter: 'Standby', member: 'participant',
+    description: 'Every election with its leader, and the participants that take over next.',
+    hint: 'An election appears here while it has a participant.',
+};
+
+const view = words => ({ path }) => ({
+    source: words.page,
+    heading: () => path
+        ? title(text(path), ['The queue of this ', words.noun, '. ', h('a', { href: link('znodes', { path }) }, 'Show its znodes')])
+        : title(words.title, words.description, filter(`Filter by path or ${words.member}`)),
+    render: ({ scan, list }) => [
+        summary(list.total, path ? words.member : words.noun, scan),
+        list.total > 0
+            ? h('div', { class: 'card', key: 'list' }, path ? queue(list, words) : overview(list, words))
+            : scan.isComplete && empty(path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
+        pager(list),
+    ],
+});
+
+export const locks = view(lockWords);
+export const elections = view(electionWords);
+
+const identity = contender => contender.identity ? text(contender.identity, 80) : muted(contender.session ? `session ${contender.session}` : 'unknown');
+
+const token = contender => contender.token ? h('code', null, contender.token) : '–';
+
+const lines = (contenders, show) => contenders.map(contender => h('div', { key: contender.path }, show(contender)));
+
+const more = (total, shown) => total > shown.length && h('div', { class: 'muted', key: 'more' }, `and ${number(total - shown.length)} more`);
+
+function labels(item, words) {
+    const kind = words === electionWords && item.kind === 'Mutex' ? 'selector' : kinds[item.kind];
+    return h('div', { class: 'labels' }, badge(kind),
+        namings[item.naming] && badge(namings[item.naming], 'info'),
+        item.naming === 'CuratorHonouringKazoo' && badge('Curator and kazoo may not exclude each other', 'warn'));
+}
+
+function overview(list, words) {
+    const columns = [[words.title.slice(0, -1), 'w30'], [words.holder], ['Age', 'number w12'], ['Fencing token', 'number w15'], [words.waiters]];
+    return table(words.title, columns, list.items.map(item => {
+        const mode = contender => item.kind === 'ReaderWriterLock' && muted(contender.isShared ? ' read' : ' write');
+        return {
+            key: `${item.kind} ${item.naming} ${item.path}`,
+            cells: [
+                [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, text(item.path)), labels(item, words)],
+                [lines(item.holders, holder => h('span', { class: 'holder' }, identity(holder), mode(holder))), more(item.holderCount, item.holders)],
+                lines(item.holders, holder => age(holder.since)),
+                lines(item.holders, token),
+                item.waiterCount === 0
+                    ? muted('None')
+                    : [lines(item.waiters, waiter => h('span', { class: 'waiter' }, identity(waiter), mode(waiter))), more(item.waiterCount, item.waiters)],
+            ],
+        };
+    }));
+}
+
+function queue(list, words) {
+    const columns = [['Client'], ['State', 'w20'], ['Age', 'number w12'], ['Fencing token', 'number w15'], ['Session', 'number w20']];
+    return table('Queue', columns, list.items.map((contender, i) => ({
+        key: contender.path,
+        cells: [
+            [muted(`${number((list.page - 1) * list.pageSize + i + 1)}. `),
+                h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, identity(contender))],
+            [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared')],
+            age(contender.since),
+            token(contender),
+            contender.session ? h('code', null, contender.session) : '–',
+        ],
+    })));
+}

@@ -1,0 +1,45 @@
+import { h } from './dom.js';
+import { age, number, text } from './format.js';
+import { link } from './route.js';
+import { badge, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+
+export const services = ({ path }) => ({
+    source: 'services',
+    heading: () => path
+        ? title(text(path), 'The instances of this service.')
+        : title('Services', 'The registered instances that callers can choose from.', filter('Filter services')),
+    render: ({ scan, root, list }) => [
+        summary(list.total, path ? 'instance' : 'service', scan),
+        list.total === 0 && scan.isComplete
+            && empty('No services found', 'A service appears here while it has an instance under ', h('code', null, text(root)), '.'),
+        path
+            ? list.total > 0 && h('div', { class: 'card', key: 'instances' }, instances(list.items))
+            : h('div', { class: 'stack', key: 'services' }, list.items.map(service)),
+        pager(list),
+    ],
+});
+
+function service(item) {
+    const tone = item.available === item.total ? 'good' : item.available > 0 ? 'warn' : 'bad';
+    return h('section', { class: 'card', key: item.path },
+        h('header', null, h('h2', null, text(item.name)), badge(`${number(item.available)} of ${number(item.total)} available`, tone)),
+        instances(item.instances),
+        item.total > item.instances.length
+            && h('p', null, h('a', { href: link('services', { path: item.path }) }, `Show all ${number(item.total)} instances`)));
+}
+
+function endpoints({ address, port, sslPort }) {
+    const host = address.includes(':') ? `[${address}]` : address;
+    const line = (value, note) => h('div', null, h('code', null, text(value)), note && muted(note));
+    return port == null && sslPort == null ? line(host || '–') : [port != null && line(`${host}:${port}`), sslPort != null && line(`${host}:${sslPort}`, ' TLS')];
+}
+
+const instances = items => table('Instances', [['Instance', 'w35'], ['Address'], ['State', 'w20'], ['Registered', 'number w15']], items.map(item => ({
+    key: item.path,
+    cells: [
+        h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.id)),
+        endpoints(item),
+        [item.isAvailable ? badge('Available', 'dot good') : badge('Out of service', 'dot warn'), !item.isEphemeral && muted(' static')],
+        age(item.since, ' ago'),
+    ],
+})));

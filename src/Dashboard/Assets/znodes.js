@@ -1,0 +1,91 @@
+import { h } from './dom.js';
+import { create, edit, remove } from './editor.js';
+import { age, block, child, number, size, text } from './format.js';
+import { link } from './route.js';
+import { badge, breadcrumbs, button, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+
+export const znodes = ({ path = '/' }) => ({
+    source: 'znode',
+    heading: () => title('Znodes', 'Browse the tree, or search the names and values under this znode.', searchForm({ path })),
+    render: (data, { canWrite }) => [
+        h('div', { class: 'bar', key: 'bar' }, breadcrumbs('znodes', data.path),
+            canWrite && data.stat && !data.stat.owner && button('Add child', () => create(data.path, false))),
+        data.isDenied ? empty('No permission', 'The ACL of this znode does not permit the dashboard to read it.') : data.stat
+            ? h('div', { class: 'split', key: 'znode' }, children(data), h('div', { class: 'stack' }, value(data, canWrite), details(data)))
+            : empty('No such znode', h('code', null, text(data.path)), ' does not exist. It will appear here if it is created.'),
+    ],
+});
+
+export const search = parameters => ({
+    source: 'search',
+    tab: 'znodes',
+    heading: () => title('Search', 'Case-insensitive. A search stops after 1,000 results.', searchForm(parameters)),
+    render: data => [
+        h('div', { class: 'bar', key: 'bar' }, breadcrumbs('znodes', data.path)),
+        summary(data.results.total, 'result', data.scan),
+        data.results.total > 0
+            ? h('div', { class: 'card', key: 'results' }, table('Results', [['Path'], ['Found in', 'w15']], data.results.items.map(item => ({
+                key: item.path,
+                cells: [h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.path, 400)), badge(item.foundIn)],
+            }))))
+            : data.scan.isComplete && empty('No results', 'No znode under this path matches.'),
+        pager(data.results),
+    ],
+});
+
+function searchForm({ path, text: words = '', values }) {
+    const input = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search', value: words, required: true, spellcheck: 'false' });
+    const inValues = h('input', { type: 'checkbox', checked: values === 'true' });
+    const onsubmit = event => {
+        event.preventDefault();
+
+        // The run number makes the dashboard search again instead of showing the earlier results.
+        location.hash = link('search', { path, text: input.value.trim(), values: inValues.checked, run: Date.now() });
+    };
+    return h('form', { role: 'search', onsubmit }, input, h('label', null, inValues, 'Values'), h('button', { class: 'primary' }, 'Search'));
+}
+
+function children(data) {
+    const columns = [['Name'], ['Children', 'number w20'], ['Size', 'number w20']];
+    const rows = data.children.items.map(item => ({
+        key: item.name,
+        cells: [
+            [h('a', { class: 'name', href: link('znodes', { path: child(data.path, item.name) }) }, text(item.name)),
+                item.isEphemeral && [' ', badge('ephemeral', 'info')]],
+            number(item.children),
+            item.size == null ? '–' : size(item.size),
+        ],
+    }));
+    return h('div', null,
+        h('section', { class: 'card compact' },
+            h('header', null, h('h2', null, 'Children ', muted(number(data.stat.children))), data.stat.children > 10 && filter('Filter children')),
+            rows.length > 0 ? table('Children', columns, rows) : h('p', { class: 'muted' }, data.childrenProblem ?? 'No children to show.')),
+        pager(data.children));
+}
+
+function value({ path, stat, value }, canWrite) {
+    const showParent = () => location.hash = link('znodes', { path: path.slice(0, path.lastIndexOf('/')) });
+    return h('section', { class: 'card', key: 'value' },
+        h('header', null,
+            h('h2', null, 'Value ', muted(size(stat.size), value && stat.size > 0 && ` · ${value.format}`)),
+            canWrite && value && h('div', { class: 'tools' },
+                value.text != null && button('Edit', () => edit(path)),
+                stat.children === 0 && path !== '/' && button('Delete', () => remove(path, value, showParent), 'caution'))),
+        value && stat.size > 0
+            ? block(value.text ?? value.hex, value.text == null ? 'binary' : 'text')
+            : h('p', { class: 'muted' }, value ? 'The value is empty.' : 'The dashboard has no permission to read this znode.'));
+}
+
+function details({ stat, acl }) {
+    const code = content => h('code', null, content);
+    const facts = [
+        ['Created', [age(stat.createdAt, ' ago'), ' ', muted(code(stat.created))]],
+        ['Changed', [age(stat.modifiedAt, ' ago'), ' ', muted(code(stat.modified))]],
+        ['Version', `${stat.version} (children ${stat.childrenVersion}, ACL ${stat.aclVersion})`],
+        stat.owner && ['Ephemeral', ['owned by session ', code(stat.owner)]],
+        ['ACL', acl?.map(entry => h('div', null, code(text(entry.identity)), ' ', muted(entry.permissions))) ?? muted('No permission')],
+    ];
+    return h('section', { class: 'card', key: 'details' },
+        h('header', null, h('h2', null, 'Details')),
+        h('dl', null, facts.filter(Boolean).map(([name, content]) => [h('dt', null, name), h('dd', null, content)])));
+}

@@ -1,0 +1,57 @@
+using Coordination.Protocol;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Provides options for the dashboard. By default, it is read-only and answers only requests from the local machine.</summary>
+public sealed class CoordinationDashboardOptions
+{
+    /// <summary>Gets or sets the key of the client to use, or <see langword="null"/> to use the client that has no key.</summary>
+    public object? ServiceKey { get; set; }
+
+    /// <summary>
+    /// Gets or sets the name of the authorization policy that viewers must satisfy. If it is <see langword="null"/>, the dashboard answers
+    /// only direct requests from the local machine.
+    /// </summary>
+    /// <remarks>A viewer can read every znode that the client can read.</remarks>
+    public string? ReadPolicy { get; set; }
+
+    /// <summary>
+    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to create, change and delete znodes. If it is
+    /// <see langword="null"/>, the dashboard is read-only.
+    /// </summary>
+    public string? WritePolicy { get; set; }
+
+    /// <summary>
+    /// Gets the host names, without ports, that a request over a loopback connection may use besides <c>localhost</c> and loopback
+    /// addresses. Add the public name if a reverse proxy runs on the same machine.
+    /// </summary>
+    public IList<string> AllowedHosts { get; } = [];
+
+    /// <summary>Gets or sets the path at which the configuration page opens. The default is <c>/config</c>.</summary>
+    public string ConfigurationPath { get; set; } = "/config";
+
+    /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
+    public string ServicesPath { get; set; } = "/services";
+
+    /// <summary>Gets the paths at and under which a lock is shown as an election. The list initially contains <c>/leaders</c>.</summary>
+    /// <remarks>
+    /// Curator's <c>LeaderSelector</c> and kazoo's <c>Election</c> create the same znodes as a lock. A leader latch is recognized at any
+    /// path.
+    /// </remarks>
+    public IList<string> ElectionPaths { get; } = ["/leaders"];
+
+    /// <summary>
+    /// Gets or sets a function that checks a value before it is saved. It receives the path and the text, and returns the reason to reject
+    /// the value, or <see langword="null"/> to accept it. It is also called while the user types.
+    /// </summary>
+    public Func<ZnodePath, string, string?>? Validate { get; set; }
+
+    /// <summary>How long scans and cached reads outlive the last request for them.</summary>
+    internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
+
+    internal string? Violation() => (
+        from path in (string[])[ConfigurationPath, ServicesPath, .. ElectionPaths]
+        let reason = ZnodePath.Violation(path)
+        where reason is not null
+        select $"The dashboard path '{path}' is not a valid znode path: {reason}.").FirstOrDefault();
+}

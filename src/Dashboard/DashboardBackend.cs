@@ -1,0 +1,79 @@
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The state that all viewers of one dashboard share.</summary>
+internal sealed class DashboardBackend
+{
+    private const int MaxViews = 64;
+
+    private readonly Dictionary<string, Func<ViewRequest, CancellationToken, Task<JsonObject?>>> _views;
+    private readonly IdleCache<SharedRead> _reads;
+    private readonly ZnodeEditor _editor;
+    private readonly BackgroundWork _work;
+
+    public DashboardBackend(IServiceProvider services, CoordinationDashboardOptions options)
+    {
+        object? key = options.ServiceKey;
+        Client = key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key);
+        CoordinationOptions limits = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString());
+        ILogger logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Dashboard");
+        _work = new(logger, options.IdleTimeout, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+        _reads = new(_work, MaxViews);
+
+        var reader = new ZnodeReader(Client, limits.MaxReplySize);
+        var recipes = new RecipeViews(reader, _work, options);
+        var searches = new SearchViews(reader, _work, options.ConfigurationPath);
+        var znodes = new ZnodeViews(reader, _work);
+        _editor = new(Client, options.Validate, logger, _reads.Clear);
+        _views = new(StringComparer.Ordinal)
+        {
+            ["locks"] = (request, token) => recipes.QueuesAsync(request, elections: false, token),
+            ["elections"] = (request, token) => recipes.QueuesAsync(request, elections: true, token),
+            ["services"] = recipes.ServicesAsync,
+            ["configuration"] = searches.ConfigurationAsync,
+            ["search"] = searches.SearchAsync,
+            ["znode"] = znodes.ZnodeAsync,
+            ["value"] = znodes.ValueAsync,
+            ["ensemble"] = (_, token) => EnsembleView.ReadAsync(Client, token),
+        };
+    }
+
+    public ICoordinationClient Client { get; }
+
+    /// <returns>The latest result, or null while the first read is still running.</returns>
+    public Task<ReadResult?> ReadAsync(ViewRequest request)
+    {
+        if (!_views.TryGetValue(request.View, out var view))
+            throw new RefusalException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
+
+        // Each status probe opens a connection to every server.
+        var reuseFor = TimeSpan.FromMilliseconds(request.View == "ensemble" ? 800 : 200);
+        return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
+    }
+
+    public async Task<JsonObject> WriteAsync(
+        Func<ZnodeEditor, ZnodeChange, CancellationToken, Task<JsonObject>> apply, ZnodeChange change, CancellationToken aborted)
+    {
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(aborted, _work.Stopping);
+        try
+        {
+            return await apply(_editor, change, cancellation.Token);
+        }
+        catch (CoordinationException e)
+        {
+            throw ZnodeEditor.Explain(e);
+        }
+        catch (OperationCanceledException e) when (!aborted.IsCancellationRequested)
+        {
+            throw new RefusalException(
+                StatusCodes.Status503ServiceUnavailable, "The application is stopping. Check the current value before you try again.", e);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Finds likely mistakes in an edit. The dashboard does not know the application's types, so it compares with the old value.</summary>
+internal static class ValueCheck
+{
+    private static readonly JsonDocumentOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
+    private static readonly (string Name, Func<string, bool> Matches)[] Types =
+    [
+        ("true or false", static text => bool.TryParse(text, out _)),
+        ("a whole number", static text => long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out _)),
+        ("a number", static text => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)),
+        ("a duration such as 00:00:30", static text =>
+            text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _)),
+        ("a URL", static text => text.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(text, UriKind.Absolute, out _)),
+        ("a JSON array", static text => KindOf(text) == JsonValueKind.Array),
+    ];
+
+    /// <summary>A template such as <c>{0} items</c> also starts with a brace, but has no quoted name after it.</summary>
+    public static bool LooksLikeDocument(string text) =>
+        (text.AsSpan().TrimStart() is ['{', .. var rest] && rest.TrimStart() is ['"', ..]) || KindOf(text) == JsonValueKind.Object;
+
+    /// <summary>Returns the reason why a configuration source would reject a JSON document, or null.</summary>
+    public static string? FindError(ZnodePath path, string? before, string after)
+    {
+        if (KindOf(before ?? "") != JsonValueKind.Object)
+            return LooksLikeDocument(after) && !LooksLikeDocument(before ?? "") ? DocumentError(path, after) : null;
+
+        // An object that the provider rejects already, such as one with the names "a" and "A", is not configuration.
+        return KindOf(after) == JsonValueKind.Object && DocumentError(path, before!) is not null ? null : DocumentError(path, after);
+    }
+
+    public static IEnumerable<string> FindWarnings(string? before, string after)
+    {
+        if (before is not null && KindOf(before) == JsonValueKind.Object && KindOf(after) == JsonValueKind.Object)
+            return DocumentWarnings(Parse("/document", before).Values, Parse("/document", after).Values).Take(10);
+
+        List<string> warnings = [];
+        if (LostType(before, after) is { } type)
+            warnings.Add($"The current value is {type}, and the new value is not.");
+        if (before is not null && LooksLikeDocument(before) && KindOf(before) == JsonValueKind.Undefined && KindOf(after) == JsonValueKind.Undefined)
+            warnings.Add("The value is not valid JSON.");
+        if (after.Trim() is var trimmed && trimmed.Length < after.Length && !trimmed.Contains('\n', StringComparison.Ordinal))
+            warnings.Add("The value starts or ends with a space or a line break.");
+        return warnings;
+    }
+
+    private static IEnumerable<string> DocumentWarnings(IReadOnlyDictionary<string, string?> before, IReadOnlyDictionary<string, string?> after) =>
+        from pair in after
+        let type = LostType(before.GetValueOrDefault(pair.Key), pair.Value ?? "")
+        where type is not null
+        select $"The current value of {pair.Key} is {type}, and the new value is not.";
+
+    private static string? LostType(string? before, string after) =>
+        before is not null && Array.Find(Types, type => type.Matches(before)) is { Name: not null } known && !known.Matches(after) ? known.Name : null;
+
+    private static string? DocumentError(ZnodePath path, string text) => Parse(path, text).Error;
+
+    private static ConfigurationSnapshot Parse(ZnodePath path, string text)
+    {
+        byte[] data = Encoding.UTF8.GetBytes(text);
+        return ConfigurationSnapshot.From(
+            new CoordinationConfigurationSource { Root = path.Value, Layout = ConfigurationLayout.JsonDocument },
+            [new Znode(path, data, default(ZnodeStat) with { Czxid = 1, DataLength = data.Length })]);
+    }
+
+    private static JsonValueKind KindOf(string text)
+    {
+        if (text.AsSpan().TrimStart() is not ['{' or '[' or '/', ..])
+            return JsonValueKind.Undefined;
+
+        try
+        {
+            using var document = JsonDocument.Parse(text, Lenient);
+            return document.RootElement.ValueKind;
+        }
+        catch (JsonException)
+        {
+            return JsonValueKind.Undefined;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Text.Json;
+using Coordination.Protocol;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Coordination.Dashboard;
+
+/// <summary>A write that a viewer requests.</summary>
+/// <param name="Path">The znode.</param>
+/// <param name="Text">The new value, or null for a delete.</param>
+/// <param name="Version">The version that the viewer saw, or null to create the znode.</param>
+/// <param name="Created">The zxid that created the znode that the viewer saw. A znode that is created again restarts its versions.</param>
+/// <param name="User">The viewer, for the log.</param>
+internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, string? Created, string User)
+{
+    private const int MaxBodyBytes = 8 * 1024 * 1024;
+
+    public static async Task<ZnodeChange> ReadAsync(HttpContext context)
+    {
+        if (context.Request.ContentLength > MaxBodyBytes)
+            throw new RefusalException(StatusCodes.Status413PayloadTooLarge, "The value is too large for a znode.");
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = MaxBodyBytes;
+
+        try
+        {
+            using JsonDocument body = await JsonDocument.ParseAsync(context.Request.Body, cancellationToken: context.RequestAborted);
+            JsonElement? Field(string name) =>
+                body.RootElement.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null ? value : null;
+
+            return new(
+                ViewRequest.ParsePath(Field("path")?.GetString()),
+                Field("text")?.GetString(),
+                Field("version")?.GetInt32(),
+                Field("created")?.GetString(),
+                context.User.Identity?.Name ?? $"An anonymous user at {context.Connection.RemoteIpAddress}");
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
+        {
+            throw new RefusalException(StatusCodes.Status400BadRequest, "The request is not valid JSON, or its text is not valid Unicode.", e);
+        }
+    }
+}

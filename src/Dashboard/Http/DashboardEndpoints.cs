@@ -1,0 +1,89 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The routes of one dashboard. The API is private to the dashboard's own scripts.</summary>
+internal sealed class DashboardEndpoints(IServiceProvider services, CoordinationDashboardOptions options)
+{
+    private const string ContentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+        + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+
+    private readonly AccessGuard _guard = new(options);
+
+    /// <summary>Resolving the client connects it, so that waits for the first viewer. A second instance has started nothing.</summary>
+    private readonly Lazy<DashboardBackend> _backend = new(() => new(services, options), LazyThreadSafetyMode.PublicationOnly);
+
+    public void Map(IEndpointRouteBuilder group)
+    {
+        group.MapGet("/", Guarded(EmbeddedAssets.SendPageAsync));
+        group.MapGet("/assets/{asset}", Guarded(EmbeddedAssets.SendAssetAsync));
+        group.MapGet("/api/{view}", Guarded(ReadAsync));
+        group.MapPost("/api/check", Write(static (editor, change, token) => editor.CheckAsync(change, token)));
+        group.MapPost("/api/save", Write(static (editor, change, token) => editor.SaveAsync(change, token)));
+        group.MapPost("/api/delete", Write(static (editor, change, token) => editor.DeleteAsync(change, token)));
+    }
+
+    private static async Task SendAsync(HttpContext context, Action<Utf8JsonWriter> write)
+    {
+        context.Response.ContentType = "application/json; charset=utf-8";
+        await using (var writer = new Utf8JsonWriter(context.Response.BodyWriter))
+            write(writer);
+        await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
+    }
+
+    private RequestDelegate Guarded(RequestDelegate handle) => async context =>
+    {
+        IHeaderDictionary headers = context.Response.Headers;
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        headers.XContentTypeOptions = "nosniff";
+        headers.CacheControl = "no-store";
+        headers["Referrer-Policy"] = "same-origin";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        try
+        {
+            if (await _guard.AdmitAsync(context))
+                await handle(context);
+        }
+        catch (RefusalException refusal)
+        {
+            context.Response.StatusCode = refusal.Status;
+            context.Response.ContentType = "text/plain; charset=utf-8";
+            await context.Response.WriteAsync(refusal.Message, context.RequestAborted);
+        }
+    };
+
+    private async Task ReadAsync(HttpContext context)
+    {
+        _guard.RequireSameOrigin(context.Request);
+        bool canWrite = await _guard.CanWriteAsync(context);
+        DashboardBackend backend = _backend.Value;
+        ReadResult? result = await backend.ReadAsync(ViewRequest.From(context.Request));
+        string? problem = backend.Client.ConnectionProblem;
+        await SendAsync(context, writer =>
+        {
+            writer.WriteStartObject();
+            writer.WriteNumber("now", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            writer.WriteBoolean("canWrite", canWrite);
+            writer.WriteBoolean("connected", problem is null);
+            writer.WriteString("problem", problem);
+            writer.WriteString("server", backend.Client.Session.Server?.ToString());
+            writer.WriteString("error", result?.Error);
+            writer.WriteNumber("age", (long)(result?.Age.TotalMilliseconds ?? 0));
+            writer.WritePropertyName("data");
+            writer.WriteRawValue(result?.Json ?? "null"u8, skipInputValidation: true);
+            writer.WriteEndObject();
+        });
+    }
+
+    private RequestDelegate Write(Func<ZnodeEditor, ZnodeChange, CancellationToken, Task<JsonObject>> apply) => Guarded(async context =>
+    {
+        await _guard.RequireWriterAsync(context);
+        ZnodeChange change = await ZnodeChange.ReadAsync(context);
+        JsonObject reply = await _backend.Value.WriteAsync(apply, change, context.RequestAborted);
+        await SendAsync(context, writer => reply.WriteTo(writer));
+    });
+}

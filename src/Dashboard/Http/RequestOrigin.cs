@@ -1,0 +1,57 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Determines where a request comes from.</summary>
+internal sealed class RequestOrigin(IEnumerable<string> allowedHosts)
+{
+    /// <summary>The forwarded-headers middleware renames the headers that it applies to <c>X-Original-*</c>.</summary>
+    private static readonly string[] ProxyHeaders =
+        ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP", "X-Envoy-", "Via"];
+
+    private readonly HashSet<string> _allowedHosts = new(allowedHosts, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// A reverse proxy on this machine also connects from a loopback address. Most proxies add a header. By default nginx adds none, but
+    /// older versions use HTTP/1.0, which no browser does.
+    /// </summary>
+    public static bool IsLocal(HttpContext context) =>
+        IsLoopback(context.Connection.RemoteIpAddress)
+        && IsLoopback(context.Connection.LocalIpAddress)
+        && !HttpProtocol.IsHttp10(context.Request.Protocol)
+        && !context.Request.Headers.Keys.Any(static name =>
+            Array.Exists(ProxyHeaders, header => name.StartsWith(header, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>
+    /// A website can make its own name resolve to a loopback address (DNS rebinding). Its scripts can add forwarding headers, so those do
+    /// not exempt a request, and the host that the middleware replaced is checked too.
+    /// </summary>
+    public bool HasExpectedHost(HttpContext context) =>
+        !IsLoopback(context.Connection.LocalIpAddress)
+        || (IsExpected(context.Request.Host) && context.Request.Headers["X-Original-Host"].All(host => IsExpected(new(host))));
+
+    /// <summary>
+    /// This does not rely on the browser's preflight request, which the application's CORS policy may allow. Browsers send
+    /// <c>Sec-Fetch-Site</c> only to HTTPS and loopback addresses.
+    /// </summary>
+    public bool IsCrossSite(HttpRequest request)
+    {
+        if (request.Headers["Sec-Fetch-Site"] is { Count: > 0 } site)
+            return site.ToString() is not ("same-origin" or "none");
+        if (request.Headers.Origin.Count == 0)
+            return false;
+
+        return !Uri.TryCreate(request.Headers.Origin.ToString(), UriKind.Absolute, out Uri? origin)
+            || !(string.Equals(origin.Authority, request.Host.Value, StringComparison.OrdinalIgnoreCase) || _allowedHosts.Contains(origin.Host));
+    }
+
+    private static bool IsLoopback(IPAddress? address) =>
+        address is not null && IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+
+    private bool IsExpected(HostString host) =>
+        string.Equals(host.Host, "localhost", StringComparison.OrdinalIgnoreCase)
+        || host.Host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(host.Host, out IPAddress? address) && IsLoopback(address))
+        || _allowedHosts.Contains(host.Host);
+}

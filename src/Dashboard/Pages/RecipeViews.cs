@@ -1,0 +1,107 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The locks, elections and services. With a path, a view lists all contenders or instances of that one recipe.</summary>
+internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, CoordinationDashboardOptions options)
+{
+    private const int MaxIdentityBytes = 4 * 1024;
+    private const int MaxInstanceBytes = 64 * 1024;
+    private const int ContendersInList = 3;
+    private const int InstancesInList = 8;
+
+    private readonly ZnodePath[] _electionPaths = [.. options.ElectionPaths.Select(static path => new ZnodePath(path))];
+    private readonly ZnodePath _servicesPath = options.ServicesPath;
+    private readonly IdleCache<Scan<QueueDescription>> _queues = new(work, capacity: 1);
+    private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, capacity: 1);
+
+    public async Task<JsonObject?> QueuesAsync(ViewRequest request, bool elections, CancellationToken cancellationToken)
+    {
+        if (await _queues.GetOrAdd(ZnodePath.Root, ScanQueues).GetAsync(cancellationToken) is not { } scan)
+            return null;
+
+        IEnumerable<QueueDescription> queues = scan.Items.Where(queue => IsElection(queue) == elections);
+        JsonObject list = request.Path is { } path
+            ? request.PageOf([.. queues.Where(queue => queue.Path == path).SelectMany(static queue => queue.Contenders)]).ToJson(Describe)
+            : request.PageOf([.. queues.Where(queue => Matches(request, queue))]).ToJson(Describe);
+        return new() { ["scan"] = ViewJson.Progress(scan), ["list"] = list };
+    }
+
+    public async Task<JsonObject?> ServicesAsync(ViewRequest request, CancellationToken cancellationToken)
+    {
+        if (await _services.GetOrAdd(_servicesPath, ScanServices).GetAsync(cancellationToken) is not { } scan)
+            return null;
+
+        JsonObject list = request.Path is { } path
+            ? request.PageOf([.. scan.Items.Where(service => service.Path == path).SelectMany(static service => service.Instances)]).ToJson(Describe)
+            : request.PageOf([.. scan.Items.Where(service => request.Matches(service.Name))]).ToJson(Describe);
+        return new() { ["scan"] = ViewJson.Progress(scan), ["root"] = _servicesPath.Value, ["list"] = list };
+    }
+
+    private static bool Matches(ViewRequest request, QueueDescription queue) =>
+        request.Matches(queue.Path.Value) || queue.Contenders.Any(contender => request.Matches(contender.Identity));
+
+    private static JsonNode Describe(QueueDescription queue) => new JsonObject
+    {
+        ["path"] = queue.Path.Value,
+        ["kind"] = queue.Kind.ToString(),
+        ["naming"] = queue.Naming.ToString(),
+        ["holderCount"] = queue.Holders.Count(),
+        ["waiterCount"] = queue.Waiters.Count(),
+        ["holders"] = ViewJson.List(queue.Holders.Take(ContendersInList).Select(Describe)),
+        ["waiters"] = ViewJson.List(queue.Waiters.Take(ContendersInList).Select(Describe)),
+    };
+
+    private static JsonNode Describe(LockContender contender) => new JsonObject
+    {
+        ["path"] = contender.Path.Value,
+        ["identity"] = ViewJson.Clip(contender.Identity),
+        ["isHolder"] = contender.IsHolder,
+        ["isShared"] = contender.Mode == LockMode.Shared,
+        ["session"] = contender.SessionId == 0 ? null : ViewJson.Hex(contender.SessionId),
+        ["since"] = contender.Since.ToUnixTimeMilliseconds(),
+        ["token"] = contender.FencingToken == 0 ? null : contender.FencingToken.ToString(CultureInfo.InvariantCulture),
+    };
+
+    private static JsonNode Describe(ServiceDescription service) => new JsonObject
+    {
+        ["path"] = service.Path.Value,
+        ["name"] = ViewJson.Clip(service.Name),
+        ["total"] = service.Instances.Count,
+        ["available"] = service.Instances.Count(static instance => instance.IsAvailable),
+        ["instances"] = ViewJson.List(service.Instances.Take(InstancesInList).Select(Describe)),
+    };
+
+    private static JsonNode Describe(InstanceDescription entry) => new JsonObject
+    {
+        ["path"] = entry.Path.Value,
+        ["id"] = ViewJson.Clip(entry.Instance.Id),
+        ["address"] = ViewJson.Clip(entry.Instance.Address ?? ""),
+        ["port"] = entry.Instance.Port,
+        ["sslPort"] = entry.Instance.SslPort,
+        ["isAvailable"] = entry.IsAvailable,
+        ["isEphemeral"] = entry.SessionId != 0,
+        ["since"] = entry.Since.ToUnixTimeMilliseconds(),
+    };
+
+    private bool IsElection(QueueDescription queue) =>
+        queue.Kind == QueueKind.Election || (queue.Kind == QueueKind.Mutex && Array.Exists(_electionPaths, queue.Path.IsAtOrBelow));
+
+    private Scan<QueueDescription> ScanQueues(CancellationToken idle)
+    {
+        var index = new RecipeIndex<QueueDescription>(
+            static report => report.Locks.Concat(report.Elections),
+            static (a, b) => (a.Path, a.Kind, a.Naming).CompareTo((b.Path, b.Kind, b.Naming)));
+        return new RecipeScan<QueueDescription>(reader, ZnodePath.Root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
+    }
+
+    private Scan<ServiceDescription> ScanServices(CancellationToken idle)
+    {
+        var index = new RecipeIndex<ServiceDescription>(static report => report.Services, static (a, b) => a.Path.CompareTo(b.Path));
+        return new RecipeScan<ServiceDescription>(reader, _servicesPath, index, static _ => true, MaxInstanceBytes).Start(work, idle);
+    }
+}

@@ -1,0 +1,39 @@
+using Coordination.Client;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Runs reads that outlive the request that started them.</summary>
+internal sealed class BackgroundWork(ILogger logger, TimeSpan idleTimeout, CancellationToken stopping)
+{
+    public TimeSpan IdleTimeout => idleTimeout;
+
+    public CancellationToken Stopping => stopping;
+
+    /// <summary>Starts work without the request's user, logging scope and trace. A scan would otherwise add a span for every znode.</summary>
+    public static Task Start(Func<Task> work)
+    {
+        using (ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(
+                async () =>
+                {
+                    using (CoordinationDiagnostics.SuppressRootSpans())
+                        await work();
+                },
+                CancellationToken.None);
+        }
+    }
+
+    /// <summary>Returns the message that viewers see for a failed read, and logs the failure if it is unexpected.</summary>
+    public string Describe(Exception exception)
+    {
+        if (exception is CoordinationException or RefusalException or NotSupportedException)
+            return exception.Message;
+        if (exception is ObjectDisposedException or OperationCanceledException)
+            return "The client is closed.";
+
+        logger.ReadFailed(exception);
+        return "An unexpected error occurred. The application's log has the details.";
+    }
+}

@@ -1,0 +1,52 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Collects the paths of the znodes that match. It keeps no values.</summary>
+/// <param name="reader">Reads the znodes.</param>
+/// <param name="root">The root of the subtree.</param>
+/// <param name="match">Selects the matches of one batch of znodes, which have no data yet.</param>
+/// <param name="limit">The number of matches at which the scan stops.</param>
+/// <param name="repeats">Whether the scan runs again to stay current.</param>
+internal sealed class PathScan(
+    ZnodeReader reader, ZnodePath root, Func<List<Znode>, CancellationToken, IAsyncEnumerable<Znode>> match, int limit, bool repeats)
+    : Scan<ZnodePath>
+{
+    protected override async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            long start = Stopwatch.GetTimestamp();
+            await PassAsync(cancellationToken);
+            if (!repeats)
+                return;
+            await Task.Delay(PauseAfter(Stopwatch.GetElapsedTime(start), TimeSpan.FromSeconds(1)), cancellationToken);
+        }
+    }
+
+    private async Task PassAsync(CancellationToken cancellationToken)
+    {
+        ImmutableSortedSet<ZnodePath>.Builder found = ImmutableSortedSet.CreateBuilder<ZnodePath>();
+        var walk = new TreeWalk(reader, root);
+        bool isTruncated = false;
+        await foreach (List<Znode> batch in walk.RunAsync(cancellationToken))
+        {
+            await foreach (Znode znode in match(batch, cancellationToken))
+            {
+                isTruncated = found.Count == limit;
+                if (!isTruncated)
+                    found.Add(znode.Path);
+            }
+
+            if (isTruncated)
+                break;
+            if (!IsComplete)
+                Publish(new(found.ToImmutable(), walk.Visited, walk.Skipped, IsComplete: false, IsTruncated: false));
+        }
+
+        Publish(new(found.ToImmutable(), walk.Visited, walk.Skipped, IsComplete: true, isTruncated));
+    }
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Keeps the znodes that belong to recipes, and describes only the recipes whose znodes have changed.</summary>
+/// <param name="select">Picks the recipes of interest from a report.</param>
+/// <param name="order">The order of the list.</param>
+/// <param name="maxBytes">The estimated memory at which the index takes no more znodes.</param>
+internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, Comparison<T> order, long maxBytes = 128 * 1024 * 1024)
+{
+    private const string KazooWaitersSuffix = "-__lock__";
+    private const int BytesPerZnode = 700;
+
+    private readonly Dictionary<string, Group> _groups = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
+    private readonly ImmutableSortedSet<T>.Builder _items = ImmutableSortedSet.CreateBuilder(Comparer<T>.Create(order));
+    private long _bytes;
+
+    /// <summary>Whether a znode was left out because the index was full.</summary>
+    public bool IsTruncated { get; set; }
+
+    public bool IsFull => _bytes > maxBytes;
+
+    public IEnumerable<Znode> Znodes => _groups.Values.SelectMany(static group => group.Znodes.Values);
+
+    /// <summary>Stores a znode, or removes the path if the znode is null.</summary>
+    public void Set(ZnodePath path, Znode? znode)
+    {
+        string key = GroupOf(path);
+        Group? group = _groups.GetValueOrDefault(key);
+        if (group is not null && group.Znodes.Remove(path, out Znode? before))
+        {
+            _bytes -= SizeOf(before);
+            _changed.Add(key);
+        }
+
+        if (znode is null)
+            return;
+
+        // A known recipe may exceed the limit for a while, because a queue with missing znodes would show the wrong holder.
+        if (group is null ? IsFull : _bytes > maxBytes + (maxBytes / 4))
+        {
+            IsTruncated = true;
+            return;
+        }
+
+        group ??= _groups[key] = new();
+        group.Znodes[path] = znode;
+        _bytes += SizeOf(znode);
+        _changed.Add(key);
+    }
+
+    /// <param name="unfinished">A parent whose children are not all known yet. Its recipe keeps its previous description.</param>
+    public ImmutableSortedSet<T> Describe(ZnodePath? unfinished)
+    {
+        string? postponed = unfinished is { } parent ? GroupUnder(parent) : null;
+        foreach (string key in _changed.Where(key => key != postponed).ToList())
+        {
+            Group group = _groups[key];
+            Array.ForEach(group.Items, item => _items.Remove(item));
+            group.Items = [.. select(RecipeInspector.Recognize(group.Znodes.Values))];
+            Array.ForEach(group.Items, item => _items.Add(item));
+            if (group.Znodes.Count == 0)
+                _groups.Remove(key);
+            _changed.Remove(key);
+        }
+
+        return _items.ToImmutable();
+    }
+
+    private static long SizeOf(Znode znode) => BytesPerZnode + (2L * znode.Path.Value.Length) + (3L * znode.Data.Length);
+
+    /// <summary>A semaphore spans two parents, whose znodes must be recognized together.</summary>
+    private static string GroupOf(ZnodePath path) =>
+        GroupUnder(path.IsRoot || path.Value.EndsWith(KazooWaitersSuffix, StringComparison.Ordinal) ? path : path.Parent);
+
+    private static string GroupUnder(ZnodePath parent)
+    {
+        if (parent.Value.EndsWith(KazooWaitersSuffix, StringComparison.Ordinal))
+            return ZnodePath.TryParse(parent.Value[..^KazooWaitersSuffix.Length], provider: null, out ZnodePath owner) ? GroupUnder(owner) : "";
+        return parent.Name is "leases" or "locks" ? parent.Parent.Value : parent.Value;
+    }
+
+    private sealed class Group
+    {
+        public Dictionary<ZnodePath, Znode> Znodes { get; } = [];
+
+        public T[] Items { get; set; } = [];
+    }
+}

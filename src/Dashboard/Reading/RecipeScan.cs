@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Fills a recipe index from a walk through the tree, and keeps it current by reading only the znodes that change.</summary>
+/// <param name="reader">Reads the znodes.</param>
+/// <param name="root">The root of the subtree.</param>
+/// <param name="index">The index to fill.</param>
+/// <param name="isCandidate">Whether a znode is worth reading. It has no data, and the default metadata if that is unknown.</param>
+/// <param name="maxDataBytes">The size of the largest value to read.</param>
+internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIndex<T> index, Func<Znode, bool> isCandidate, int maxDataBytes)
+    : Scan<T>
+{
+    private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
+
+    private int _visited;
+    private int _skipped;
+
+    protected override async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            using ZnodeChangeTracker? tracker = await TrackAsync(cancellationToken);
+            while (await PassAsync(tracker, cancellationToken))
+            {
+                // Each pass ends when it is time for the next one.
+            }
+
+            // The tracker has missed changes.
+            MarkIncomplete();
+            await Task.Delay(UpdateInterval, cancellationToken);
+        }
+    }
+
+    /// <returns>Null if the server has no recursive watches or does not permit this one.</returns>
+    private async Task<ZnodeChangeTracker?> TrackAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return reader.Client is CoordinationClient client
+                ? await ZnodeChangeTracker.TryStartAsync(client, [root], static () => { }, cancellationToken)
+                : null;
+        }
+        catch (AccessDeniedException)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>False if the tracker is no longer valid.</returns>
+    private async Task<bool> PassAsync(ZnodeChangeTracker? tracker, CancellationToken cancellationToken)
+    {
+        long start = Stopwatch.GetTimestamp();
+
+        // The walk finds what exists. Reading the known znodes again finds what was deleted without an event.
+        await RefreshAsync([.. index.Znodes.Select(static znode => znode.Path)], cancellationToken);
+        index.IsTruncated &= index.IsFull;
+        var walk = new TreeWalk(reader, root);
+        await foreach (List<Znode> batch in walk.RunAsync(cancellationToken))
+        {
+            await StoreAsync(batch, cancellationToken);
+            if (!await ApplyChangesAsync(tracker, cancellationToken))
+                return false;
+            if (!IsComplete)
+                (_visited, _skipped) = (walk.Visited, walk.Skipped);
+            Publish(IsComplete, walk.Unfinished);
+        }
+
+        (_visited, _skipped) = (walk.Visited, walk.Skipped);
+        Publish(isComplete: true, unfinished: null);
+
+        // Servers send no events for ACL changes, or for znodes that the client may not read.
+        TimeSpan took = Stopwatch.GetElapsedTime(start);
+        TimeSpan pause = tracker is null || index.Znodes.Any(static znode => ZnodeReader.IsDenied(znode) || znode.Data.Length < znode.Stat.DataLength)
+            ? PauseAfter(took, TimeSpan.FromSeconds(2))
+            : PauseAfter(took * 10, TimeSpan.FromMinutes(1));
+        return await FollowAsync(tracker, pause, cancellationToken);
+    }
+
+    private async Task<bool> FollowAsync(ZnodeChangeTracker? tracker, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
+        {
+            await Task.Delay(UpdateInterval, cancellationToken);
+            if (!await ApplyChangesAsync(tracker, cancellationToken))
+                return false;
+            Publish(isComplete: true, unfinished: null);
+        }
+
+        return true;
+    }
+
+    private async Task<bool> ApplyChangesAsync(ZnodeChangeTracker? tracker, CancellationToken cancellationToken)
+    {
+        if (tracker is null)
+            return true;
+        if (tracker.TakeChanges() is not { } changes)
+            return false;
+
+        await RefreshAsync([.. changes.Where(path => isCandidate(new(path, ReadOnlyMemory<byte>.Empty, Stat: default)))], cancellationToken);
+        return true;
+    }
+
+    private async Task RefreshAsync(List<ZnodePath> paths, CancellationToken cancellationToken)
+    {
+        foreach (ZnodePath[] batch in paths.Chunk(ZnodeReader.BatchSize))
+        {
+            List<Znode> znodes = await reader.StatAsync(batch, cancellationToken);
+            foreach (ZnodePath path in batch)
+                index.Set(path, znode: null);
+            await StoreAsync(znodes, cancellationToken);
+        }
+    }
+
+    private async Task StoreAsync(List<Znode> znodes, CancellationToken cancellationToken)
+    {
+        await foreach (Znode znode in reader.WithDataAsync(znodes.Where(isCandidate), maxDataBytes, cancellationToken))
+            index.Set(znode.Path, RecipeInspector.IsRelevant(znode) ? znode : null);
+    }
+
+    private void Publish(bool isComplete, ZnodePath? unfinished) =>
+        Publish(new(index.Describe(unfinished), _visited, _skipped, isComplete, index.IsTruncated));
+}

@@ -1,0 +1,66 @@
+using System.Collections.Immutable;
+
+namespace Coordination.Dashboard;
+
+/// <summary>What a scan has found so far.</summary>
+internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, int Skipped, bool IsComplete, bool IsTruncated);
+
+/// <summary>Work that runs in the background while a view needs it, and publishes its results as they arrive.</summary>
+internal abstract class Scan<T>
+{
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(60);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly TaskCompletionSource _firstPass = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile ScanState<T>? _state;
+    private volatile string? _failure;
+
+    /// <summary>Whether viewers have seen a complete result that is still valid. A repeated pass then shows no progress.</summary>
+    protected bool IsComplete => _state is { IsComplete: true };
+
+    /// <summary>Waits briefly, so that a small tree appears at once.</summary>
+    /// <returns>Null if there is no result yet.</returns>
+    public async Task<ScanState<T>?> GetAsync(CancellationToken cancellationToken)
+    {
+        await _firstPass.Task.WaitAsync(Grace, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _failure is { } failure ? throw new RefusalException(status: 503, failure) : _state;
+    }
+
+    public Scan<T> Start(BackgroundWork work, CancellationToken idle)
+    {
+        _ = BackgroundWork.Start(async () =>
+        {
+            while (!idle.IsCancellationRequested)
+            {
+                try
+                {
+                    await RunAsync(idle);
+                    return;
+                }
+                catch (Exception e)
+                {
+                    _failure = idle.IsCancellationRequested ? null : work.Describe(e);
+                    MarkIncomplete();
+                    await Task.Delay(RetryDelay, idle).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+            }
+        });
+        return this;
+    }
+
+    /// <summary>Returns the pause that keeps repeated work to about a tenth of the time.</summary>
+    protected static TimeSpan PauseAfter(TimeSpan work, TimeSpan minimum) => TimeSpan.FromTicks(Math.Max(minimum.Ticks, work.Ticks * 10));
+
+    /// <summary>Does the work. It is called again after a failure.</summary>
+    protected abstract Task RunAsync(CancellationToken cancellationToken);
+
+    protected void MarkIncomplete() => _state = _state is { } state ? state with { IsComplete = false } : null;
+
+    protected void Publish(ScanState<T> state)
+    {
+        _state = state;
+        _failure = null;
+        if (state.IsComplete)
+            _firstPass.TrySetResult();
+    }
+}

@@ -1,0 +1,58 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The data of a view, or the reason why it could not be read.</summary>
+internal sealed record ReadResult(byte[]? Json, string? Error)
+{
+    private readonly long _readAt = Stopwatch.GetTimestamp();
+
+    public TimeSpan Age => Stopwatch.GetElapsedTime(_readAt);
+}
+
+/// <summary>One view for all of its viewers. A request never waits long: a slow read continues, and a later request gets its result.</summary>
+internal sealed class SharedRead(
+    BackgroundWork work, Func<CancellationToken, Task<JsonObject?>> read, TimeSpan reuseFor, CancellationToken idle)
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(150);
+
+    private readonly Lock _gate = new();
+    private Task _reading = Task.CompletedTask;
+    private volatile ReadResult? _latest;
+
+    public async Task<ReadResult?> GetAsync()
+    {
+        Task reading;
+        lock (_gate)
+        {
+            if (_reading.IsCompleted && (_latest is null || _latest.Age >= reuseFor))
+                _reading = BackgroundWork.Start(RefreshAsync);
+            reading = _reading;
+        }
+
+        await reading.WaitAsync(MaxWait, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _latest;
+    }
+
+    private async Task RefreshAsync()
+    {
+        try
+        {
+            if (await read(idle) is not { } data)
+                return;
+
+            var json = new ArrayBufferWriter<byte>();
+            await using (var writer = new Utf8JsonWriter(json))
+                data.WriteTo(writer);
+            _latest = new(json.WrittenSpan.ToArray(), Error: null);
+        }
+        catch (Exception e)
+        {
+            if (!idle.IsCancellationRequested)
+                _latest = new(Json: null, work.Describe(e));
+        }
+    }
+}

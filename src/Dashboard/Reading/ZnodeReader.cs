@@ -1,0 +1,108 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Dashboard;
+
+/// <summary>
+/// Reads many znodes on a session that the application also uses. It limits the requests and bytes in flight, and treats a denied read
+/// as missing information instead of an error.
+/// </summary>
+internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
+{
+    public const int BatchSize = 256;
+
+    private const int BatchBytes = 1024 * 1024;
+    private const int TypicalNameBytes = 64;
+    private const int LongNameBytes = 1024;
+    private const long SuspicionMilliseconds = 5 * 60 * 1000;
+
+    /// <summary>Large parents whose listing broke the connection, and until when to leave them alone.</summary>
+    private readonly ConcurrentDictionary<ZnodePath, long> _suspects = new();
+
+    public ICoordinationClient Client => client;
+
+    /// <summary>Whether the server withheld even the metadata of a znode.</summary>
+    public static bool IsDenied(Znode znode) => znode.Stat == default && !znode.Path.IsRoot;
+
+    /// <summary>Reads the metadata of up to <see cref="BatchSize"/> znodes. Those that do not exist are left out.</summary>
+    public async Task<List<Znode>> StatAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken) =>
+        [.. (await Task.WhenAll(paths.Select(path => StatAsync(path, cancellationToken)))).OfType<Znode>()];
+
+    public async Task<Znode?> StatAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.ExistsAsync(path, cancellationToken) is { } stat ? new(path, ReadOnlyMemory<byte>.Empty, stat) : null;
+        }
+        catch (AccessDeniedException)
+        {
+            return new(path, ReadOnlyMemory<byte>.Empty, Stat: default);
+        }
+    }
+
+    /// <summary>Adds the data to znodes. One that is larger than the limit or may not be read stays empty. A deleted one is left out.</summary>
+    public async IAsyncEnumerable<Znode> WithDataAsync(
+        IEnumerable<Znode> znodes, int maxBytes, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using IEnumerator<Znode> next = znodes.GetEnumerator();
+        while (true)
+        {
+            List<Task<Znode?>> batch = [];
+            for (int bytes = 0; bytes < BatchBytes && next.MoveNext();)
+            {
+                int length = next.Current.Stat.DataLength;
+                bool isRead = length > 0 && length <= maxBytes;
+                bytes += isRead ? length : 0;
+                batch.Add(isRead ? GetAsync(next.Current, cancellationToken) : Task.FromResult<Znode?>(next.Current));
+            }
+
+            if (batch.Count == 0)
+                yield break;
+            foreach (Znode znode in (await Task.WhenAll(batch)).OfType<Znode>())
+                yield return znode;
+        }
+    }
+
+    /// <summary>A reply over the client's limit closes the connection, which would suspend the application's locks.</summary>
+    public bool CanList(ZnodePath path, int children) =>
+        children <= maxReplySize / TypicalNameBytes && !(_suspects.TryGetValue(path, out long until) && Environment.TickCount64 < until);
+
+    /// <returns>The names, or null if listing them is not permitted or not safe.</returns>
+    public async Task<IReadOnlyList<string>?> ListAsync(ZnodePath path, int children, CancellationToken cancellationToken)
+    {
+        if (!CanList(path, children))
+            return null;
+
+        try
+        {
+            return (await client.GetChildrenAsync(path, cancellationToken)).Names;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return [];
+        }
+        catch (AccessDeniedException)
+        {
+            return null;
+        }
+        catch (CoordinationException) when (children > maxReplySize / LongNameBytes)
+        {
+            _suspects[path] = Environment.TickCount64 + SuspicionMilliseconds;
+            throw;
+        }
+    }
+
+    private async Task<Znode?> GetAsync(Znode znode, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.TryGetAsync(znode.Path, cancellationToken);
+        }
+        catch (AccessDeniedException)
+        {
+            return znode;
+        }
+    }
+}
