@@ -2,9 +2,9 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Ui;
 
-/// <summary>The commands of this area.</summary>
+/// <summary>The commands that serve the dashboard.</summary>
 internal static class UiCommands
 {
     /// <summary>Creates the commands, in the order in which the help lists them.</summary>
-    public static IEnumerable<Command> All() => [];
+    public static IEnumerable<Command> All() => [new UiCommand()];
 }

@@ -3,6 +3,7 @@ import { count, number, text } from './format.js';
 import { badge, muted, title } from './widgets.js';
 
 const span = 60_000;
+const minSpan = 15_000;
 const maxGap = 5000;
 const roles = {
     Leader: ['Leader', 'info'], Follower: ['Follower', 'good'], Observer: ['Observer', 'good'], Standalone: ['Standalone', 'info'],
@@ -15,7 +16,7 @@ let history = new Map();
 export const ensemble = () => ({
     source: 'ensemble',
     worksOffline: true,
-    heading: () => title('Ensemble', 'Each server reports its own status. The plots show the last minute.'),
+    heading: () => title('Ensemble', 'Each server reports its own status. The plots show up to the last minute.'),
     render: data => {
         record(data);
         const answering = data.servers.filter(server => server.role !== 'Unreachable').length;
@@ -44,12 +45,13 @@ function record({ time, servers }) {
 
 function plot(label, samples, name, unit = '') {
     const now = samples.at(-1).time;
+    const width = Math.max(minSpan, now - samples[0].time);
     const top = Math.max(...samples.map(sample => sample[name] ?? 0));
     const runs = [];
     samples.forEach((sample, i) => {
         if (sample[name] == null) return;
         if (samples[i - 1]?.[name] == null || sample.time - samples[i - 1].time > maxGap) runs.push([]);
-        runs.at(-1).push([(100 - (now - sample.time) * 100 / span).toFixed(1), (38 - sample[name] * 34 / (top || 1)).toFixed(1)]);
+        runs.at(-1).push([(100 - (now - sample.time) * 100 / width).toFixed(1), (38 - sample[name] * 34 / (top || 1)).toFixed(1)]);
     });
     const line = run => `M${run[0]}L${run.join(' ')}`;
     const latest = samples.at(-1)[name];

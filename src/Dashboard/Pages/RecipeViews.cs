@@ -16,7 +16,7 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
 
     private readonly ZnodePath[] _electionPaths = [.. options.ElectionPaths.Select(static path => new ZnodePath(path))];
     private readonly ZnodePath _servicesPath = options.ServicesPath;
-    private readonly IdleCache<Scan<QueueDescription>> _queues = new(work, capacity: 1);
+    private readonly IdleCache<Scan<LockDescription>> _queues = new(work, capacity: 1);
     private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, capacity: 1);
 
     public async Task<JsonObject?> QueuesAsync(ViewRequest request, bool elections, CancellationToken cancellationToken)
@@ -24,7 +24,7 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         if (await _queues.GetOrAdd(ZnodePath.Root, ScanQueues).GetAsync(cancellationToken) is not { } scan)
             return null;
 
-        IEnumerable<QueueDescription> queues = scan.Items.Where(queue => IsElection(queue) == elections);
+        IEnumerable<LockDescription> queues = scan.Items.Where(queue => IsElection(queue) == elections);
         JsonObject list = request.Path is { } path
             ? request.PageOf([.. queues.Where(queue => queue.Path == path).SelectMany(static queue => queue.Contenders)]).ToJson(Describe)
             : request.PageOf([.. queues.Where(queue => Matches(request, queue))]).ToJson(Describe);
@@ -42,10 +42,10 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         return new() { ["scan"] = ViewJson.Progress(scan), ["root"] = _servicesPath.Value, ["list"] = list };
     }
 
-    private static bool Matches(ViewRequest request, QueueDescription queue) =>
+    private static bool Matches(ViewRequest request, LockDescription queue) =>
         request.Matches(queue.Path.Value) || queue.Contenders.Any(contender => request.Matches(contender.Identity));
 
-    private static JsonNode Describe(QueueDescription queue) => new JsonObject
+    private static JsonNode Describe(LockDescription queue) => new JsonObject
     {
         ["path"] = queue.Path.Value,
         ["kind"] = queue.Kind.ToString(),
@@ -88,15 +88,15 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         ["since"] = entry.Since.ToUnixTimeMilliseconds(),
     };
 
-    private bool IsElection(QueueDescription queue) =>
-        queue.Kind == QueueKind.Election || (queue.Kind == QueueKind.Mutex && Array.Exists(_electionPaths, queue.Path.IsAtOrBelow));
+    private bool IsElection(LockDescription queue) =>
+        queue.Kind == RecipeKind.Election || (queue.Kind == RecipeKind.Mutex && Array.Exists(_electionPaths, queue.Path.IsAtOrBelow));
 
-    private Scan<QueueDescription> ScanQueues(CancellationToken idle)
+    private Scan<LockDescription> ScanQueues(CancellationToken idle)
     {
-        var index = new RecipeIndex<QueueDescription>(
+        var index = new RecipeIndex<LockDescription>(
             static report => report.Locks.Concat(report.Elections),
             static (a, b) => (a.Path, a.Kind, a.Naming).CompareTo((b.Path, b.Kind, b.Naming)));
-        return new RecipeScan<QueueDescription>(reader, ZnodePath.Root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
+        return new RecipeScan<LockDescription>(reader, ZnodePath.Root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
     }
 
     private Scan<ServiceDescription> ScanServices(CancellationToken idle)

@@ -26,6 +26,8 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
 
     public IEnumerable<Znode> Znodes => _groups.Values.SelectMany(static group => group.Znodes.Values);
 
+    public bool HasRecipeOf(ZnodePath path) => _groups.ContainsKey(GroupOf(path));
+
     /// <summary>Stores a znode, or removes the path if the znode is null.</summary>
     public void Set(ZnodePath path, Znode? znode)
     {

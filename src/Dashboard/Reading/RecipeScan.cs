@@ -14,7 +14,12 @@ namespace Coordination.Dashboard;
 internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIndex<T> index, Func<Znode, bool> isCandidate, int maxDataBytes)
     : Scan<T>
 {
+    private const int MaxPostponed = 100_000;
+
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Changes to recipes that the walk has not reached. Stored alone, a new waiter would look like the holder.</summary>
+    private readonly HashSet<ZnodePath> _postponed = [];
 
     private int _visited;
     private int _skipped;
@@ -69,6 +74,8 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
             Publish(IsComplete, walk.Unfinished);
         }
 
+        await RefreshAsync([.. _postponed], cancellationToken);
+        _postponed.Clear();
         (_visited, _skipped) = (walk.Visited, walk.Skipped);
         Publish(isComplete: true, unfinished: null);
 
@@ -100,7 +107,16 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         if (tracker.TakeChanges() is not { } changes)
             return false;
 
-        await RefreshAsync([.. changes.Where(path => isCandidate(new(path, ReadOnlyMemory<byte>.Empty, Stat: default)))], cancellationToken);
+        List<ZnodePath> due = [];
+        foreach (ZnodePath path in changes.Where(path => isCandidate(new(path, ReadOnlyMemory<byte>.Empty, Stat: default))))
+        {
+            if (IsComplete || index.HasRecipeOf(path) || _postponed.Count == MaxPostponed)
+                due.Add(path);
+            else
+                _postponed.Add(path);
+        }
+
+        await RefreshAsync(due, cancellationToken);
         return true;
     }
 

@@ -1,0 +1,116 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Net;
+using System.Text.Json.Nodes;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Bench.Dashboard;
+
+/// <summary>`dashboard`: measures how quickly each page answers on a large tree. The exit code is 1 if a target is missed.</summary>
+internal static class DashboardCommand
+{
+    private const double TargetMilliseconds = 300;
+    private const int RequestsAfterScan = 3;
+
+    public static Command Create()
+    {
+        var znodes = new Option<int>("--znodes") { Description = "The size of the tree.", DefaultValueFactory = _ => 100_000 };
+        var shapes = new Option<TreeShape[]>("--shapes")
+        {
+            Description = "The shapes of the tree.",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => Enum.GetValues<TreeShape>(),
+        };
+        var apache = new Option<bool>("--apache") { Description = "Use Apache ZooKeeper as the server." };
+        var command = new Command("dashboard", "Measure the dashboard's pages on a large tree. Exits with 1 if a target is missed.")
+        {
+            znodes, shapes, apache,
+        };
+        command.SetAction((arguments, _) => RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache)));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache)
+    {
+        var table = new Table(
+            $"Dashboard with {znodes} znodes (ms)", "Tree", "Page", "First", "Slowest", "Rows", "Complete", "MiB", Table.MetColumn);
+        List<bool> met = [];
+        foreach (TreeShape shape in shapes)
+        {
+            Console.WriteLine($"Measuring {shape}");
+            using ServerProcess server = usesApache ? KnownServers.Apache() : KnownServers.Ours(KnownServers.OurName, []);
+            await using DashboardTree tree = await DashboardTree.CreateAsync($"{server.EndPoint}", shape, znodes);
+            foreach (string page in (string[])
+                ["locks", "elections", "services", "configuration", $"znode?path={tree.Root}", "search?text=99999&values=true", "ensemble"])
+            {
+                Timing timing = await MeasureAsync($"{server.EndPoint}", page);
+                met.Add(timing.Slowest <= TargetMilliseconds);
+                table.Add(
+                    $"{shape}", page.Split('?')[0], $"{timing.First:0}", $"{timing.Slowest:0}", $"{timing.Rows:0}", $"{timing.Complete:0}",
+                    $"{timing.MiB:0}", met[^1] ? "yes" : "no");
+            }
+        }
+
+        table.Show();
+        int missed = met.Count(static isMet => !isMet);
+        Console.WriteLine(BarTable.Outcome(missed, met.Count));
+        return missed == 0 ? 0 : 1;
+    }
+
+    /// <summary>Each page gets a new application, so that its first request finds no session and nothing cached.</summary>
+    private static async Task<Timing> MeasureAsync(string server, string page)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.Services.AddRoutingCore().AddCoordination(server);
+        await using WebApplication app = builder.Build();
+        app.MapCoordinationDashboard("/");
+        await app.StartAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
+        long before = GC.GetTotalMemory(forceFullCollection: true);
+
+        List<double> times = [];
+        async Task<string> GetAsync(string path)
+        {
+            long sent = Stopwatch.GetTimestamp();
+            string body = await http.GetStringAsync(path);
+            times.Add(Stopwatch.GetElapsedTime(sent).TotalMilliseconds);
+            return body;
+        }
+
+        await GetAsync("");
+        var elapsed = Stopwatch.StartNew();
+        double? rows = null, complete = null;
+        for (int after = 0; after <= RequestsAfterScan; after += complete is null ? 0 : 1)
+        {
+            JsonNode reply = JsonNode.Parse(await GetAsync($"api/{page}"))!;
+            if (reply["error"] is { } error)
+                throw new InvalidOperationException($"{page}: {error}");
+            if (reply["data"] is JsonObject data)
+            {
+                if (data.Any(static part => part.Value is JsonObject list && (int?)list["total"] > 0))
+                    rows ??= elapsed.Elapsed.TotalMilliseconds;
+                if ((bool?)data["scan"]?["isComplete"] != false)
+                    complete ??= elapsed.Elapsed.TotalMilliseconds;
+            }
+
+            // The browser polls at this rate during a scan. Afterwards, the pause lets the cached view expire.
+            await Task.Delay(complete is null ? 100 : 220);
+        }
+
+        double mebibytes = Math.Max(0, GC.GetTotalMemory(forceFullCollection: true) - before) / (1024.0 * 1024);
+        await app.StopAsync();
+        return new(times[1], times.Max(), rows, complete, mebibytes);
+    }
+
+    /// <param name="First">The response time of the first request for data.</param>
+    /// <param name="Slowest">The longest response time.</param>
+    /// <param name="Rows">The time until the first rows appeared, or null if the page has none.</param>
+    /// <param name="Complete">The time until the scan had finished.</param>
+    /// <param name="MiB">The memory that the open page retains in the application.</param>
+    private sealed record Timing(double First, double Slowest, double? Rows, double? Complete, double MiB);
+}

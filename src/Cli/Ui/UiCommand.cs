@@ -1,0 +1,113 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
+using Coordination.Client;
+using Coordination.Dashboard;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Cli.Ui;
+
+/// <summary>Serves the dashboard on a loopback address.</summary>
+internal sealed class UiCommand : CliCommand
+{
+    private const int DefaultPort = 8181;
+    private const string WritePolicy = "write";
+
+    private readonly Option<int> _port = new("--port")
+    {
+        Description = "The port on 127.0.0.1. Use 0 for any free port.",
+        DefaultValueFactory = static _ => DefaultPort,
+    };
+
+    private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow creating, editing and deleting znodes." };
+    private readonly Option<string> _configuration = PathOption("--config-path", "The path at which the configuration page opens.", "/config");
+    private readonly Option<string> _services = PathOption("--services-path", "The parent path of all services.", "/services");
+
+    private readonly Option<string[]> _elections = new("--election-path")
+    {
+        Description = "Show locks under this path as elections, like those under /leaders. You can repeat this option.",
+        HelpName = "path",
+    };
+
+    public UiCommand()
+        : base("ui", "Serve the dashboard on this machine.", "coordination ui", "coordination ui --port 9000 --allow-writes")
+    {
+        foreach (Option option in (Option[])[_port, _allowWrites, _configuration, _services, _elections])
+            Add(option);
+    }
+
+    public override string Remarks =>
+        "The dashboard runs until you press Ctrl+C. Every user of this machine can open it, and it uses your credentials.";
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        int port = call.Get(_port);
+        if (port is < IPEndPoint.MinPort or > IPEndPoint.MaxPort)
+            throw CliException.Usage($"--port must be between 0 and {IPEndPoint.MaxPort}.");
+
+        Action<CoordinationDashboardOptions> configure = ReadOptions(call);
+        await using WebApplication app = Build(await call.ConnectAsync(cancellationToken), port, call.Output);
+        app.MapCoordinationDashboard("/", configure);
+        try
+        {
+            await app.StartAsync(cancellationToken);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            throw new CliException(
+                ExitCodes.AddressRefused, $"Cannot listen on 127.0.0.1:{port}: {e.GetBaseException().Message.TrimEnd('.')}. Choose another --port.", e);
+        }
+
+        string url = app.Urls.Single() + "/";
+        bool isReadOnly = !call.Get(_allowWrites);
+        call.Output.Result(new { Url = url, ReadOnly = isReadOnly }, $"Dashboard: {url}");
+        if (!call.Json)
+            call.Output.Note((isReadOnly ? "It is read-only. To edit, pass --allow-writes." : "Writes are allowed.") + " Press Ctrl+C to stop.");
+
+        await app.WaitForShutdownAsync(cancellationToken);
+        return ExitCodes.Success;
+    }
+
+    private static Option<string> PathOption(string name, string description, string defaultPath) =>
+        new(name) { Description = description, HelpName = "path", DefaultValueFactory = _ => defaultPath };
+
+    /// <summary>An empty builder reads no settings files and no <c>ASPNETCORE_</c> variables, which could add a public address.</summary>
+    private static WebApplication Build(ICoordinationClient client, int port, Output output)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
+        builder.Services.AddRoutingCore()
+            .AddSingleton(client)
+            .AddSingleton<IHostLifetime, CommandLifetime>()
+            .AddSingleton<ILoggerProvider>(_ => new DashboardNotes(output))
+            .Configure<HostOptions>(static host => host.ShutdownTimeout = TimeSpan.FromSeconds(2))
+            .AddAuthorizationBuilder().AddPolicy(WritePolicy, static policy => policy.RequireAssertion(static _ => true));
+        return builder.Build();
+    }
+
+    private Action<CoordinationDashboardOptions> ReadOptions(Invocation call)
+    {
+        string configuration = call.ResolvePath(call.Get(_configuration)!).Value;
+        string services = call.ResolvePath(call.Get(_services)!).Value;
+        List<string> elections = [.. (call.Get(_elections) ?? []).Select(path => call.ResolvePath(path).Value)];
+        return options =>
+        {
+            options.WritePolicy = call.Get(_allowWrites) ? WritePolicy : null;
+            options.ConfigurationPath = configuration;
+            options.ServicesPath = services;
+            elections.ForEach(options.ElectionPaths.Add);
+        };
+    }
+
+    /// <summary>The tool handles Ctrl+C. The host's default lifetime would handle it too, even inside the shell.</summary>
+    private sealed class CommandLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

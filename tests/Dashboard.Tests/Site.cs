@@ -1,0 +1,136 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Dashboard.Tests;
+
+/// <summary>An application with the dashboard on a loopback port, its server, and a second client that arranges data.</summary>
+internal sealed class Site : IAsyncDisposable
+{
+    /// <summary>The name of a policy that every request satisfies.</summary>
+    public const string Everyone = "everyone";
+
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    private readonly EmbeddedServer? _server;
+
+    private Site(WebApplication app, EmbeddedServer? server, string connectionString)
+    {
+        (App, _server) = (app, server);
+        Client = CoordinationClient.Create(connectionString, UseLongTimeouts);
+        Http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = new($"{app.Urls.Single()}/coordination/") };
+    }
+
+    public WebApplication App { get; }
+
+    public EmbeddedServer Server => _server!;
+
+    public CoordinationClient Client { get; }
+
+    public HttpClient Http { get; }
+
+    public static Task<Site> WritableAsync(Action<CoordinationDashboardOptions>? configure = null) => StartAsync(options =>
+    {
+        options.WritePolicy = Everyone;
+        configure?.Invoke(options);
+    });
+
+    /// <param name="configure">Sets the dashboard's options.</param>
+    /// <param name="map">Replaces the default call of <c>MapCoordinationDashboard</c>.</param>
+    /// <param name="services">Adds services. It receives the connection string.</param>
+    /// <param name="connectionString">The servers to use instead of an embedded one.</param>
+    public static async Task<Site> StartAsync(
+        Action<CoordinationDashboardOptions>? configure = null,
+        Action<WebApplication>? map = null,
+        Action<IServiceCollection, string>? services = null,
+        string? connectionString = null)
+    {
+        EmbeddedServer? server = connectionString is null
+            ? await EmbeddedServer.StartAsync(new() { Configure = static options => options.FourLetterWords = new HashSet<string> { "srvr", "mntr" } })
+            : null;
+        string servers = connectionString ?? server!.ConnectionString;
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.Services.AddRoutingCore().AddCoordination(options =>
+        {
+            options.ConnectionString = servers;
+            UseLongTimeouts(options);
+        });
+        if (configure is not null)
+            builder.Services.AddAuthorizationBuilder().AddPolicy(Everyone, static policy => policy.RequireAssertion(static _ => true));
+        services?.Invoke(builder.Services, servers);
+
+        WebApplication app = builder.Build();
+        if (map is null)
+            app.MapCoordinationDashboard(configure: configure);
+        else
+            map(app);
+        await app.StartAsync();
+        return new(app, server, servers);
+    }
+
+    public static IEnumerable<string?> Column(JsonNode? list, string name) => list!["items"]!.AsArray().Select(item => item![name]?.ToString());
+
+    public async Task<Znode> CreateAsync(string path, string text = "", CreateKind kind = CreateKind.Persistent, IReadOnlyList<Acl>? acl = null)
+    {
+        // Parents would otherwise get the ACL that is meant for this znode.
+        if (acl is not null && await Client.ExistsAsync(new ZnodePath(path).Parent) is null)
+            await CreateAsync(new ZnodePath(path).Parent.Value);
+        return await Client.CreateAsync(path, Encoding.UTF8.GetBytes(text), new() { Kind = kind, Acl = acl, CreateParents = true, PersistentParents = true });
+    }
+
+    /// <summary>Queues a contender in the layout of this library and Curator.</summary>
+    public Task<Znode> QueueAsync(string path, string identity, string name = "lock-") =>
+        CreateAsync($"{path}/_c_{Guid.NewGuid():D}-{name}", identity, CreateKind.EphemeralSequential);
+
+    public Task<Znode> QueueKazooAsync(string path, string identity) =>
+        CreateAsync($"{path}/{Guid.NewGuid():N}__lock__", identity, CreateKind.EphemeralSequential);
+
+    /// <summary>Waits until a view has finished its scan and its data meets a condition.</summary>
+    public async Task<JsonNode> ViewAsync(string view, Func<JsonNode, bool>? until = null) => (await ReplyAsync(view, reply =>
+        reply["data"] is { } data && (bool?)data["scan"]?["isComplete"] != false && until?.Invoke(data) != false))["data"]!;
+
+    public async Task<JsonNode> ReplyAsync(string view, Func<JsonNode, bool> until)
+    {
+        JsonNode? reply = null;
+        await Eventually.HoldsAsync(
+            async () => until(reply = JsonNode.Parse(await Http.GetStringAsync($"api/{view}"))!), Timeout, () => $"{view} is {reply}");
+        return reply!;
+    }
+
+    public Task<(HttpStatusCode Status, string Body)> GetAsync(string path, params string[] headers) =>
+        SendAsync(HttpMethod.Get, path, body: null, headers);
+
+    public Task<(HttpStatusCode Status, string Body)> PostAsync(string action, object body, params string[] headers) =>
+        SendAsync(HttpMethod.Post, $"api/{action}", body, ["X-Coordination-Dashboard: 1", .. headers]);
+
+    public async Task<(HttpStatusCode Status, string Body)> SendAsync(HttpMethod method, string path, object? body, params string[] headers)
+    {
+        using var request = new HttpRequestMessage(method, path) { Content = body as HttpContent ?? (body is null ? null : JsonContent.Create(body)) };
+        foreach (string[] header in headers.Select(static header => header.Split(": ", 2)))
+            request.Headers.Add(header[0], header[1]);
+        using HttpResponseMessage response = await Http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Http.Dispose();
+        await App.StopAsync();
+        await App.DisposeAsync();
+        await Client.DisposeAsync();
+        if (_server is not null)
+            await _server.DisposeAsync();
+    }
+
+    private static void UseLongTimeouts(CoordinationOptions options) =>
+        options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = Timeout;
+}

@@ -1,0 +1,161 @@
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Dashboard.Tests;
+
+public sealed class ViewTests
+{
+    private static readonly Acl Stranger = new(Permissions.All, "digest", "admin:x1nq8J5GOJVPY6zgzhtTtA9izLc=");
+
+    [Fact]
+    public async Task A_lock_shows_its_holder_and_waiters_and_follows_a_release()
+    {
+        await using Site site = await Site.StartAsync();
+        await using IDistributedLockHandle handle = await site.Client.CreateLock("/locks/stock", new() { Identity = "first" }).AcquireAsync();
+        await site.QueueAsync("/locks/stock", "second");
+
+        JsonNode held = (await site.ViewAsync("locks"))["list"]!["items"]![0]!;
+        long token = handle.FencingToken;
+        await handle.DisposeAsync();
+
+        Assert.Equal("first", (string?)held["holders"]![0]!["identity"]);
+        Assert.Equal($"{token}", (string?)held["holders"]![0]!["token"]);
+        Assert.Equal("second", (string?)held["waiters"]![0]!["identity"]);
+        await site.ViewAsync("locks?path=/locks/stock", static data =>
+            Site.Column(data["list"], "identity").SequenceEqual(["second"]) && Site.Column(data["list"], "isHolder").Single() == "true");
+    }
+
+    [Fact]
+    public async Task Each_layout_appears_on_its_page_wherever_it_is_in_the_tree()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.QueueKazooAsync("/app/locks", "python");
+        await site.QueueAsync("/app/rw", "reader", "__READ__");
+        await site.QueueAsync("/app/pool/leases", "holder", "lease-");
+        await site.QueueAsync("/app/pool/locks", "waiter");
+        await site.CreateAsync($"/py/locks/{Guid.NewGuid():N}", "holder", CreateKind.Ephemeral);
+        await site.QueueKazooAsync("/py/locks-__lock__", "waiter");
+        await site.QueueAsync("/app/latch", "leader", "latch-");
+        await site.QueueKazooAsync("/leaders/python", "leader");
+
+        JsonNode? locks = (await site.ViewAsync("locks"))["list"];
+
+        Assert.Equal(["/app/locks", "/app/pool", "/app/rw", "/py/locks"], Site.Column(locks, "path"));
+        Assert.Equal(["Mutex", "Semaphore", "ReaderWriterLock", "Semaphore"], Site.Column(locks, "kind"));
+        Assert.Equal(["0", "1", "0", "1"], Site.Column(locks, "waiterCount"));
+        Assert.Equal(["/app/latch", "/leaders/python"], Site.Column((await site.ViewAsync("elections"))["list"], "path"));
+        Assert.Equal(["/app/rw"], Site.Column((await site.ViewAsync("locks?filter=READER"))["list"], "path"));
+    }
+
+    [Fact]
+    public async Task Services_list_their_instances_and_skip_broken_entries()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/services/orders/broken", "{");
+        await site.ViewAsync("services");
+
+        await using IServiceRegistration registration =
+            site.Client.RegisterService(new() { Name = "orders", Id = "one", Address = "192.0.2.1", Port = 80 });
+
+        JsonNode services = await site.ViewAsync("services", static data => (int)data["list"]!["total"]! == 1);
+        Assert.Equal(["1"], Site.Column(services["list"], "available"));
+        Assert.Equal(["192.0.2.1"], Site.Column((await site.ViewAsync("services?path=/services/orders"))["list"], "address"));
+    }
+
+    [Fact]
+    public async Task Large_lists_are_sorted_paged_and_filtered()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/config");
+        IZnodeTransaction fill = site.Client.BeginTransaction();
+        for (int i = 0; i < 1210; i++)
+            fill.Create($"/config/item{i:0000}");
+        Assert.True((await fill.CommitAsync()).Committed);
+
+        JsonNode? last = (await site.ViewAsync("znode?path=/config&page=25"))["children"];
+        JsonNode search = await site.ViewAsync("search?text=ITEM");
+        await site.CreateAsync("/config/item1209x");
+
+        Assert.Equal(Enumerable.Range(1200, 10).Select(static i => $"item{i}"), Site.Column(last, "name"));
+        Assert.Equal((1000, true), ((int)search["results"]!["total"]!, (bool)search["scan"]!["isTruncated"]!));
+        Assert.Equal(50, Site.Column((await site.ViewAsync("configuration?page=2"))["keys"], "key").Count());
+        await site.ViewAsync("znode?path=/config&filter=1209", static data => (int)data["children"]!["total"]! == 2);
+    }
+
+    [Fact]
+    public async Task Search_finds_names_and_optionally_values()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/a/deep/Needle");
+        await site.CreateAsync("/a/plain", "a needle in text");
+        await site.Client.CreateAsync("/a/zipped", ZnodeData.Gzip("needle"u8.ToArray()));
+        await site.CreateAsync("/b/needle");
+
+        Assert.Equal(["/a/deep/Needle"], Site.Column((await site.ViewAsync("search?path=/a&text=needle"))["results"], "path"));
+        Assert.Equal(["name", "value", "value"], Site.Column((await site.ViewAsync("search?path=/a&text=needle&values=true"))["results"], "foundIn"));
+    }
+
+    [Fact]
+    public async Task Znodes_that_may_not_be_read_break_no_page()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/config/private", "classified", acl: [Stranger]);
+        await site.CreateAsync("/config/public", "1");
+        await site.CreateAsync("/services/private", "classified", acl: [Stranger]);
+        await site.CreateAsync($"/locks/a/_c_{Guid.NewGuid():D}-lock-", "classified", CreateKind.EphemeralSequential, [Stranger]);
+        await site.QueueAsync("/locks/a", "waiter");
+
+        JsonNode locks = await site.ViewAsync("locks?path=/locks/a");
+
+        Assert.Equal(["", "waiter"], Site.Column(locks["list"], "identity"));
+        Assert.Equal(["true", "false"], Site.Column(locks["list"], "isHolder"));
+        Assert.Equal(["no permission", null], Site.Column((await site.ViewAsync("configuration"))["keys"], "label"));
+        Assert.Equal(["private", "public"], Site.Column((await site.ViewAsync("znode?path=/config"))["children"], "name"));
+        Assert.Null((await site.ViewAsync("znode?path=/config/private"))["value"]);
+        Assert.Empty(Site.Column((await site.ViewAsync("search?text=classified&values=true"))["results"], "path"));
+        Assert.Empty(Site.Column((await site.ViewAsync("services"))["list"], "path"));
+    }
+
+    [Fact]
+    public async Task Lists_show_no_secrets_and_ACLs_show_no_digests()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/config/Db/Password", "hunter2", acl: [.. Acl.Open, Stranger]);
+        await site.CreateAsync("/config/Db/Url", "postgres://app:hunter2@db");
+        await site.CreateAsync("/config/Document", """{"Value": "hunter2"}""");
+        await site.CreateAsync("/config/Main", "Host=db;Password=hunter2");
+        await site.CreateAsync("/config/Vat", "19");
+
+        JsonNode? keys = (await site.ViewAsync("configuration"))["keys"];
+        JsonNode znode = await site.ViewAsync("znode?path=/config/Db/Password");
+
+        Assert.Equal(["Db:Password", "Db:Url", "Document", "Main", "Vat"], Site.Column(keys, "key"));
+        Assert.Equal([null, null, null, null, "19"], Site.Column(keys, "preview"));
+        Assert.Equal("hunter2", (string?)znode["value"]!["text"]);
+        Assert.Equal(["digest:admin", "world:anyone"], znode["acl"]!.AsArray().Select(static entry => (string?)entry!["identity"]).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_list_that_would_exceed_the_reply_limit_is_not_read()
+    {
+        await using Site site = await Site.StartAsync(
+            services: static (services, _) => services.AddCoordination(static options => options.MaxReplySize = 4096));
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(i => site.CreateAsync($"/wide/{new string('n', 50)}{i}")));
+
+        Assert.Contains("MaxReplySize", (string?)(await site.ViewAsync("znode?path=/wide"))["childrenProblem"], StringComparison.Ordinal);
+        Assert.Equal(1, (int)(await site.ViewAsync("locks"))["scan"]!["skipped"]!);
+    }
+
+    [Fact]
+    public async Task The_ensemble_view_shows_a_standalone_server()
+    {
+        await using Site site = await Site.StartAsync();
+
+        JsonNode ensemble = await site.ViewAsync("ensemble", static data => (bool)data["hasQuorum"]!);
+
+        Assert.Equal("Standalone", (string?)Assert.Single(ensemble["servers"]!.AsArray())!["role"]);
+    }
+}

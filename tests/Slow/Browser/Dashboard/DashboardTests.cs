@@ -1,0 +1,151 @@
+using Coordination.Client;
+using Coordination.Dashboard.Tests;
+using Coordination.Testing;
+using Microsoft.Playwright;
+
+namespace Coordination.Browser.Tests.Dashboard;
+
+public sealed class DashboardTests(Chromium chromium)
+{
+    [Fact]
+    public async Task Updates_keep_the_focus_and_the_selection_and_an_outage_is_shown()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.QueueAsync("/locks/m", "first");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "locks");
+        IPage page = window.Page;
+        await page.GetByRole(AriaRole.Link, new() { Name = "/locks/m" }).FocusAsync();
+
+        await site.QueueAsync("/locks/a", "second");
+        await window.ShowsAsync("second");
+        Assert.Equal("/locks/m", await page.EvaluateAsync<string>("document.activeElement.textContent"));
+
+        await page.Keyboard.PressAsync("/");
+        await page.Keyboard.TypeAsync("locks/m");
+        await window.ShowsAsync("1 lock");
+        Assert.Equal("locks/m", await page.EvaluateAsync<string>("document.activeElement.value"));
+
+        await page.EvaluateAsync("getSelection().selectAllChildren(document.querySelector('.holder'))");
+        await window.ShowsAsync("Paused", "#state");
+        await site.QueueAsync("/locks/m", "third");
+        await site.ViewAsync("locks?path=/locks/m", static data => (int)data["list"]!["total"]! == 2);
+        await page.WaitForRequestFinishedAsync(new() { Timeout = 60_000 });
+        Assert.Equal("first", await page.EvaluateAsync<string>("getSelection().toString()"));
+        await page.EvaluateAsync("getSelection().removeAllRanges()");
+        await window.ShowsAsync("third");
+
+        await site.Server.StopAsync();
+        await window.ShowsAsync("Not connected to a server", "#banner");
+        await window.ShowsAsync("first");
+        await site.Server.RestartAsync();
+        await window.ShowsAsync("Live", "#state");
+        await site.App.StopAsync();
+        await window.ShowsAsync("Cannot reach the dashboard", "#banner");
+    }
+
+    [Fact]
+    public async Task An_edit_is_validated_compared_and_guarded_against_a_concurrent_change()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/app", "{\r\n  \"Vat\": 19\r\n}");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
+        ILocator value = window.Page.Locator("textarea");
+
+        await window.Button("Edit app").PressAsync("Enter");
+        await value.FillAsync("{\n  \"Vat\": \n}");
+        await window.ShowsAsync("not valid JSON", "dialog");
+        await value.FillAsync("{\n  \"Vat\": 21\n}");
+        await value.PressAsync("Escape");
+        await site.Client.SetAsync("/config/app", "{\r\n  \"Vat\": 20\r\n}"u8.ToArray());
+        await site.CreateAsync("/config/other", "arrived");
+        await window.ShowsAsync("arrived");
+        await Assertions.Expect(value).ToBeFocusedAsync();
+
+        await window.Button("Review changes").PressAsync("Enter");
+        await window.ShowsAsync("\"Vat\": 19", "dialog del");
+        await window.ShowsAsync("\"Vat\": 21", "dialog ins");
+        await window.Button("Save").PressAsync("Enter");
+        await window.ShowsAsync("changed after you opened it", "dialog");
+        await window.ShowsAsync("\"Vat\": 20", "dialog del");
+        await window.Button("Save").PressAsync("Enter");
+        await window.ShowsAsync("Saved", "#toast");
+
+        Assert.Equal("{\r\n  \"Vat\": 21\r\n}", (await site.Client.TryGetAsync("/config/app"))!.ReadText());
+    }
+
+    [Fact]
+    public async Task A_key_can_be_added_found_and_deleted()
+    {
+        await using Site site = await Site.WritableAsync();
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
+        IPage page = window.Page;
+
+        await window.Button("Add key").ClickAsync();
+        await page.Keyboard.TypeAsync("Prices:a&b #1+%20\tEUR");
+        await window.Button("Review changes").ClickAsync();
+        await window.Button("Save").ClickAsync();
+        await window.ShowsAsync("EUR");
+        await window.GoAsync("znodes");
+        await page.GetByLabel("Values").CheckAsync();
+        await page.GetByRole(AriaRole.Searchbox).FillAsync("eur");
+        await page.Keyboard.PressAsync("Enter");
+        await page.GetByRole(AriaRole.Link, new() { Name = "/config/Prices/a&b #1+%20" }).ClickAsync();
+        await window.Button("Delete").ClickAsync();
+        await page.Locator("dialog .danger").ClickAsync();
+        await window.ShowsAsync("Deleted", "#toast");
+
+        Assert.Empty((await site.Client.GetChildrenAsync("/config/Prices")).Names);
+    }
+
+    [Fact]
+    public async Task Stored_text_stays_text_and_fits_a_phone()
+    {
+        const string Markup = "<img src=x onerror=alert(1)>";
+        string name = $"{Markup}\u202egpj.exe{new string('w', 1000)}";
+        await using Site site = await Site.StartAsync();
+        await site.QueueAsync($"/locks/{name}", name);
+        await site.QueueAsync($"/leaders/{name}", name, "latch-");
+        await site.CreateAsync($"/config/{name}", name);
+        await site.CreateAsync($"/services/{name}/{name}", $$"""{"name":"{{name}}","address":"{{name}}","registrationTimeUTC":1}""");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "znodes");
+        await window.Page.SetViewportSizeAsync(360, 700);
+
+        foreach (string route in (string[])
+            ["locks", "elections", "services", "configuration", "znodes?path=/config", "search?text=img", $"znodes?path=/config/{Uri.EscapeDataString(name)}"])
+        {
+            await window.GoAsync(route);
+            await window.ShowsAsync($"{Markup}U+202Egpj.exe");
+            Assert.DoesNotContain('\u202e', await window.Page.Locator("main").InnerTextAsync());
+            Assert.Equal(0, await window.Page.Locator("main img, #content button").CountAsync());
+            await window.AssertFitsAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Every_page_works_against_Apache()
+    {
+        await using ApacheServer apache = await ApacheServer.StartAsync(new() { TickTime = 3000 });
+        await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, connectionString: apache.ConnectionString);
+        Znode first = await site.QueueKazooAsync("/locks/a", "first");
+        await site.CreateAsync("/config/private", "classified", acl: [new(Protocol.Permissions.All, "ip", "192.0.2.1")]);
+        await site.CreateAsync("/config/Vat", "19");
+        await site.CreateAsync("/services/orders/one", """{"name":"orders","address":"192.0.2.1","port":80,"registrationTimeUTC":1}""");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "locks");
+
+        await window.ShowsAsync("first");
+        await site.Client.DeleteAsync(first.Path);
+        await window.ShowsAsync("No locks found");
+        await window.GoAsync("services");
+        await window.ShowsAsync("192.0.2.1:80");
+        await window.GoAsync("znodes?path=/config/private");
+        await window.ShowsAsync("no permission to read");
+        await window.GoAsync("ensemble");
+        await window.ShowsAsync("Standalone");
+        await window.GoAsync("configuration");
+        await window.Button("Edit Vat").ClickAsync();
+        await window.Page.Locator("textarea").FillAsync("21");
+        await window.Button("Review changes").ClickAsync();
+        await window.Button("Save").ClickAsync();
+        await window.ShowsAsync("21", "#content td code");
+    }
+}

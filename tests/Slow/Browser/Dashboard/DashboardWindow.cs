@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Coordination.Dashboard.Tests;
+using Microsoft.Playwright;
+
+namespace Coordination.Browser.Tests.Dashboard;
+
+/// <summary>A browser window on a dashboard. Closing it asserts that no script failed or violated the content security policy.</summary>
+internal sealed class DashboardWindow : IAsyncDisposable
+{
+    private readonly ConcurrentQueue<string> _errors = new();
+
+    private DashboardWindow(IPage page)
+    {
+        Page = page;
+        page.SetDefaultTimeout((float)Site.Timeout.TotalMilliseconds);
+        page.PageError += (_, error) => _errors.Enqueue(error);
+        page.Console += (_, message) =>
+        {
+            // The browser also logs refused and failed requests, which some tests cause.
+            if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
+                _errors.Enqueue(message.Text);
+        };
+    }
+
+    public IPage Page { get; }
+
+    public static async Task<DashboardWindow> OpenAsync(Chromium chromium, Site site, string route)
+    {
+        var window = new DashboardWindow(await chromium.OpenWindowAsync());
+
+        // The address has no trailing slash, as a user would type it.
+        await window.Page.GotoAsync($"{site.Http.BaseAddress!.AbsoluteUri.TrimEnd('/')}#/{route}");
+        return window;
+    }
+
+    /// <summary>Changes the route, and returns when the previous view is gone.</summary>
+    public Task GoAsync(string route) =>
+        Page.EvaluateAsync("route => new Promise(done => { onhashchange = () => done(); location.hash = `#/${route}`; })", route);
+
+    public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    public Task ShowsAsync(string text, string selector = "#content") =>
+        Assertions.Expect(Page.Locator(selector)).ToContainTextAsync(text, new() { Timeout = (float)Site.Timeout.TotalMilliseconds });
+
+    public async Task AssertFitsAsync() => Assert.True(
+        await Page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"), $"{Page.Url} is wider than the window.");
+
+    public async ValueTask DisposeAsync()
+    {
+        await Page.Context.DisposeAsync();
+        Assert.Empty(_errors);
+    }
+}
