@@ -143,7 +143,10 @@ public sealed class ViewTests
     {
         await using Site site = await Site.StartAsync(
             services: static (services, _) => services.AddCoordination(static options => options.MaxReplySize = 4096));
-        await Task.WhenAll(Enumerable.Range(0, 100).Select(i => site.CreateAsync($"/wide/{new string('n', 50)}{i}")));
+        IZnodeTransaction fill = site.Client.BeginTransaction().Create("/wide");
+        for (int i = 0; i < 100; i++)
+            fill.Create($"/wide/{new string('n', 50)}{i}");
+        Assert.True((await fill.CommitAsync()).Committed);
 
         Assert.Contains("MaxReplySize", (string?)(await site.ViewAsync("znode?path=/wide"))["childrenProblem"], StringComparison.Ordinal);
         Assert.Equal(1, (int)(await site.ViewAsync("locks"))["scan"]!["skipped"]!);

@@ -37,7 +37,7 @@ function navigate() {
         scrollTo(0, 0);
         place = next;
     }
-    const filter = heading.querySelector('.tools > input');
+    const filter = main.querySelector('.filter');
     if (filter && filter !== document.activeElement) filter.value = parameters.filter ?? '';
     for (const tab of document.querySelectorAll('#top nav a')) {
         tab.ariaCurrent = tab.hash === `#/${view.tab ?? name}` ? 'page' : null;

@@ -21,7 +21,7 @@ export const configuration = () => ({
 });
 
 function keys(data, canWrite) {
-    const columns = [['Key', 'w35'], ['Value'], ['Version', 'number w8'], ['Changed', 'number w15'], ...canWrite ? [['', 'number w8']] : []];
+    const columns = [['Key', 'w35'], ['Value'], ['Version', 'number w8'], ['Changed', 'number w15'], ...canWrite ? [['', 'number w8 action']] : []];
     return table('Keys', columns, data.keys.items.map(item => ({
         key: item.path,
         cells: [

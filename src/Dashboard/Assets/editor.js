@@ -134,7 +134,8 @@ class Editor {
 
     #showReview() {
         const change = this.#change();
-        this.#review.replaceChildren(h('p', null, 'Changes to ', h('code', null, text(change.path))), diff(this.#base?.text, change.text));
+        const intro = this.#base ? 'Review the changes before you save them.' : ['This creates ', h('code', null, text(change.path)), '.'];
+        this.#review.replaceChildren(h('p', null, intro), diff(this.#base?.text, change.text));
         this.#show(true, button('Back', () => this.#showForm()), button('Save', () => this.#save(change), 'primary'));
         this.#review.lastChild.focus();
     }

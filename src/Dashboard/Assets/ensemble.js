@@ -4,6 +4,7 @@ import { badge, muted, title } from './widgets.js';
 
 const span = 60_000;
 const minSpan = 15_000;
+const minScale = 10;
 const maxGap = 5000;
 const roles = {
     Leader: ['Leader', 'info'], Follower: ['Follower', 'good'], Observer: ['Observer', 'good'], Standalone: ['Standalone', 'info'],
@@ -46,18 +47,21 @@ function record({ time, servers }) {
 function plot(label, samples, name, unit = '') {
     const now = samples.at(-1).time;
     const width = Math.max(minSpan, now - samples[0].time);
-    const top = Math.max(...samples.map(sample => sample[name] ?? 0));
+    const peak = Math.max(...samples.map(sample => sample[name] ?? 0));
+
+    // All servers share one scale, so that their plots can be compared. A quiet ensemble does not fill it.
+    const top = Math.max(minScale, ...[...history.values()].flat().map(sample => sample[name] ?? 0));
     const runs = [];
     samples.forEach((sample, i) => {
         if (sample[name] == null) return;
         if (samples[i - 1]?.[name] == null || sample.time - samples[i - 1].time > maxGap) runs.push([]);
-        runs.at(-1).push([(100 - (now - sample.time) * 100 / width).toFixed(1), (38 - sample[name] * 34 / (top || 1)).toFixed(1)]);
+        runs.at(-1).push([(100 - (now - sample.time) * 100 / width).toFixed(1), (38 - sample[name] * 34 / top).toFixed(1)]);
     });
     const line = run => `M${run[0]}L${run.join(' ')}`;
     const latest = samples.at(-1)[name];
-    return h('figure', { key: name },
+    return h('figure', { key: name, title: `Peak: ${number(peak)}${unit}` },
         h('figcaption', null, muted(label), h('strong', null, number(latest), latest != null && unit)),
-        h('svg', { viewBox: '0 0 100 40', preserveAspectRatio: 'none', role: 'img', 'aria-label': `${label}: at most ${number(top)}${unit}` },
+        h('svg', { viewBox: '0 0 100 40', preserveAspectRatio: 'none', role: 'img', 'aria-label': `${label}: at most ${number(peak)}${unit}` },
             h('path', { class: 'area', d: runs.map(run => `${line(run)}V40H${run[0][0]}Z`).join('') }),
             h('path', { class: 'line', d: runs.map(line).join('') })));
 }

@@ -47,7 +47,7 @@ export function summary(total, noun, scan) {
 
 export function filter(label) {
     let timer;
-    const input = h('input', { type: 'search', placeholder: label, 'aria-label': label, spellcheck: 'false', autocapitalize: 'off' });
+    const input = h('input', { type: 'search', class: 'filter', placeholder: label, 'aria-label': label, spellcheck: 'false' });
     input.value = current().parameters.filter ?? '';
     input.oninput = () => {
         clearTimeout(timer);

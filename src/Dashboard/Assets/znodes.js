@@ -10,9 +10,7 @@ export const znodes = ({ path = '/' }) => ({
     render: (data, { canWrite }) => [
         h('div', { class: 'bar', key: 'bar' }, breadcrumbs('znodes', data.path),
             canWrite && data.stat && !data.stat.owner && button('Add child', () => create(data.path, false))),
-        data.isDenied ? empty('No permission', 'The ACL of this znode does not permit the dashboard to read it.') : data.stat
-            ? h('div', { class: 'split', key: 'znode' }, children(data), h('div', { class: 'stack' }, value(data, canWrite), details(data)))
-            : empty('No such znode', h('code', null, text(data.path)), ' does not exist. It will appear here if it is created.'),
+        cards(data, canWrite),
     ],
 });
 
@@ -45,6 +43,15 @@ function searchForm({ path, text: words = '', values }) {
     return h('form', { role: 'search', onsubmit }, input, h('label', null, inValues, 'Values'), h('button', { class: 'primary' }, 'Search'));
 }
 
+function cards(data, canWrite) {
+    if (data.isDenied) return empty('No permission', 'The ACL of this znode does not permit the dashboard to read it.');
+    if (!data.stat) return empty('No such znode', h('code', null, text(data.path)), ' does not exist. It will appear here if it is created.');
+    const hasChildren = data.stat.children > 0;
+    return h('div', { class: 'split', key: 'znode' },
+        hasChildren && children(data),
+        h('div', { class: hasChildren ? 'stack' : 'split leaf', key: 'own' }, value(data, canWrite), details(data)));
+}
+
 function children(data) {
     const columns = [['Name'], ['Children', 'number w20'], ['Size', 'number w20']];
     const rows = data.children.items.map(item => ({
@@ -59,7 +66,7 @@ function children(data) {
     return h('div', null,
         h('section', { class: 'card compact' },
             h('header', null, h('h2', null, 'Children ', muted(number(data.stat.children))), data.stat.children > 10 && filter('Filter children')),
-            rows.length > 0 ? table('Children', columns, rows) : h('p', { class: 'muted' }, data.childrenProblem ?? 'No children to show.')),
+            rows.length > 0 ? table('Children', columns, rows) : h('p', { class: 'muted' }, data.childrenProblem ?? 'No children match.')),
         pager(data.children));
 }
 

@@ -23,8 +23,8 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
 
     public ICoordinationClient Client => client;
 
-    /// <summary>Whether the server withheld even the metadata of a znode.</summary>
-    public static bool IsDenied(Znode znode) => znode.Stat == default && !znode.Path.IsRoot;
+    /// <summary>Whether the server withheld even the metadata of a znode. Only built-in znodes really have all-zero metadata.</summary>
+    public static bool IsDenied(Znode znode) => znode.Stat == default && znode.Path.Value is not ("/" or "/zookeeper/quota" or "/zookeeper/config");
 
     /// <summary>Reads the metadata of up to <see cref="BatchSize"/> znodes. Those that do not exist are left out.</summary>
     public async Task<List<Znode>> StatAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken) =>

@@ -81,7 +81,9 @@ public sealed class DashboardTests(Chromium chromium)
         IPage page = window.Page;
 
         await window.Button("Add key").ClickAsync();
-        await page.Keyboard.TypeAsync("Prices:a&b #1+%20\tEUR");
+        await page.Keyboard.TypeAsync("Prices:a&b #1+%20");
+        await page.Keyboard.PressAsync("Tab");
+        await page.Keyboard.TypeAsync("EUR");
         await window.Button("Review changes").ClickAsync();
         await window.Button("Save").ClickAsync();
         await window.ShowsAsync("EUR");

@@ -39,6 +39,7 @@ public sealed class ShopTourTests(Chromium chromium)
             ("locks?path=/locks/inventory/sku-1042", "Waiting", "queue"),
             ("elections", "scheduler-0", "elections"),
             ("services", "2 of 3 available", "services"),
+            ("znodes?path=/locks/inventory/sku-1042", "ephemeral", "children"),
             ("znodes?path=/config/checkout", "ReservationTime", "znodes"),
             ("search?text=orders&values=true", "/services/orders", "search"),
             ("configuration", "orders:Prices:Vat", "configuration"),
@@ -63,7 +64,7 @@ public sealed class ShopTourTests(Chromium chromium)
         await window.Page.SetViewportSizeAsync(390, 800);
         await window.AssertFitsAsync();
         await SaveAsync(window.Page, $"{name}-phone", ColorScheme.Dark);
-        await window.Page.SetViewportSizeAsync(1180, name is "ensemble" ? 620 : 720);
+        await window.Page.SetViewportSizeAsync(1180, name is "znodes" ? 460 : 620);
         await window.AssertFitsAsync();
         await SaveAsync(window.Page, name, name is "ensemble" ? ColorScheme.Dark : ColorScheme.Light);
     }
