@@ -5,9 +5,9 @@ namespace Coordination.Dashboard;
 /// <summary>Values are never logged, because they can be secrets.</summary>
 internal static partial class DashboardLog
 {
-    [LoggerMessage(4000, LogLevel.Information, "{User} {Action} {Path} in the dashboard.")]
+    [LoggerMessage(5000, LogLevel.Information, "{User} {Action} {Path} in the dashboard.")]
     public static partial void ZnodeChanged(this ILogger logger, string user, string action, string path);
 
-    [LoggerMessage(4001, LogLevel.Error, "The dashboard failed to read data for a page.")]
+    [LoggerMessage(5001, LogLevel.Error, "The dashboard failed to read data for a page.")]
     public static partial void ReadFailed(this ILogger logger, Exception exception);
 }

@@ -22,7 +22,7 @@ public sealed class ShopTourTests(Chromium chromium)
     [Fact]
     public async Task Every_page_shows_the_shop_on_a_desktop_and_a_phone()
     {
-        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync();
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { SyncLimit = 300, InitLimit = 300 });
         await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, connectionString: ensemble.ConnectionString);
         await AddRecipesAsync(site);
         await AddDataAsync(site);
