@@ -18,8 +18,8 @@ internal enum TreeShape
     Services,
 }
 
-/// <summary>A large tree, and the session that keeps its ephemeral znodes alive.</summary>
-internal sealed class DashboardTree(CoordinationClient client, string root) : IAsyncDisposable
+/// <summary>A large tree, and the sessions that keep its ephemeral znodes alive.</summary>
+internal sealed class DashboardTree(List<CoordinationClient> clients, string root) : IAsyncDisposable
 {
     private static readonly CreateOptions Contender = new() { Kind = CreateKind.EphemeralSequential };
 
@@ -27,12 +27,17 @@ internal sealed class DashboardTree(CoordinationClient client, string root) : IA
 
     public static async Task<DashboardTree> CreateAsync(string server, TreeShape shape, int znodes)
     {
-        var client = CoordinationClient.Create(server, static options => options.SessionTimeout = TimeSpan.FromSeconds(40));
+        List<CoordinationClient> clients = [];
         string root = shape switch { TreeShape.Locks => "/locks", TreeShape.Services => "/services", _ => "/config" };
-        await client.CreateAsync(root);
         foreach (int[] batch in Enumerable.Range(0, znodes).Chunk(1000))
         {
-            IZnodeTransaction transaction = client.BeginTransaction();
+            // A server limits the total length of one session's ephemeral paths.
+            if (clients.Count == 0 || (shape == TreeShape.Locks && batch[0] % 10_000 == 0))
+                clients.Add(CoordinationClient.Create(server, static options => options.SessionTimeout = TimeSpan.FromSeconds(40)));
+
+            IZnodeTransaction transaction = clients[^1].BeginTransaction();
+            if (batch[0] == 0)
+                transaction.Create(root);
             foreach (int i in batch)
             {
                 (string path, string value, CreateOptions? options) = Describe(shape, i);
@@ -43,10 +48,14 @@ internal sealed class DashboardTree(CoordinationClient client, string root) : IA
                 throw new InvalidOperationException($"Cannot fill the tree: {outcome.Error}.");
         }
 
-        return new(client, root);
+        return new(clients, root);
     }
 
-    public ValueTask DisposeAsync() => client.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        foreach (CoordinationClient client in clients)
+            await client.DisposeAsync();
+    }
 
     private static (string Path, string Value, CreateOptions? Options) Describe(TreeShape shape, int i) => shape switch
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Coordination.Client;
+using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -108,6 +109,21 @@ public sealed class HostingTests
 
         Assert.NotEmpty((string)down["problem"]!);
         await site.ViewAsync("locks", static data => Site.Column(data["list"], "path").SequenceEqual(["/locks/b"]));
+    }
+
+    [Fact]
+    public async Task A_view_ages_while_the_server_is_connected_but_silent()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        EmbeddedLink link = server.OpenLink();
+        await using Site site = await Site.StartAsync(connectionString: link.ConnectionString);
+        await site.ViewAsync("locks");
+
+        link.Block();
+
+        await site.ReplyAsync("locks", static reply => (int)reply["age"]! > 500);
+        link.Restore();
+        await site.ReplyAsync("locks", static reply => (int)reply["age"]! < 500);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
 
     public async Task<JsonObject?> QueuesAsync(ViewRequest request, bool elections, CancellationToken cancellationToken)
     {
-        if (await _queues.GetOrAdd(ZnodePath.Root, ScanQueues).GetAsync(cancellationToken) is not { } scan)
+        if (await ConfirmedAsync(_queues.GetOrAdd(ZnodePath.Root, ScanQueues), cancellationToken) is not { } scan)
             return null;
 
         IEnumerable<LockDescription> queues = scan.Items.Where(queue => IsElection(queue) == elections);
@@ -33,7 +33,7 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
 
     public async Task<JsonObject?> ServicesAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        if (await _services.GetOrAdd(_servicesPath, ScanServices).GetAsync(cancellationToken) is not { } scan)
+        if (await ConfirmedAsync(_services.GetOrAdd(_servicesPath, ScanServices), cancellationToken) is not { } scan)
             return null;
 
         JsonObject list = request.Path is { } path
@@ -87,6 +87,13 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         ["isEphemeral"] = entry.SessionId != 0,
         ["since"] = entry.Since.ToUnixTimeMilliseconds(),
     };
+
+    /// <summary>A server that hangs sends no events. The round trip makes the view age, so that viewers see that it is stale.</summary>
+    private async Task<ScanState<T>?> ConfirmedAsync<T>(Scan<T> scan, CancellationToken cancellationToken)
+    {
+        await reader.StatAsync(ZnodePath.Root, cancellationToken);
+        return await scan.GetAsync(cancellationToken);
+    }
 
     private bool IsElection(LockDescription queue) =>
         queue.Kind == RecipeKind.Election || (queue.Kind == RecipeKind.Mutex && Array.Exists(_electionPaths, queue.Path.IsAtOrBelow));
