@@ -25,17 +25,8 @@ public sealed partial class CoordinationClient
     }
 
     /// <inheritdoc/>
-    public async ValueTask<EnsembleStatus> GetEnsembleStatusAsync(EnsembleStatusOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        options ??= new();
-        if (options.Timeout <= TimeSpan.Zero || options.Timeout > TimeSpan.FromDays(1))
-            throw new ArgumentOutOfRangeException(nameof(options), options.Timeout, "The timeout must be positive and at most one day.");
-
-        await LeaveContext.Now();
-        await OpenAsync(cancellationToken);
-        (ServerAddress[] servers, _) = ConnectionStringParser.Parse(_endpoint?.ConnectionString ?? _options.ConnectionString, _options.AllowUnusualChroot);
-        return await _probe.RunAsync(servers, options, cancellationToken);
-    }
+    public ValueTask<EnsembleStatus> GetEnsembleStatusAsync(EnsembleStatusOptions? options = null, CancellationToken cancellationToken = default) =>
+        CallAsync(static (_, call, token) => call.Probe.RunAsync(call.Options, token), (Probe: _probe, Options: options ?? new()), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask<QuorumConfiguration> ReconfigureAsync(Reconfiguration change, CancellationToken cancellationToken = default)

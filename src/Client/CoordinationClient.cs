@@ -46,7 +46,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _loop = new(_options, services?.Clock ?? SuspendAwareClock.Instance, services, _log, _metrics);
         _metrics.Show(_loop);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure) : null;
-        _probe = new(this, TlsSettings.Of(_options.Tls, services?.ConfigureTls));
+        _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, TlsSettings.Of(_options.Tls, services?.ConfigureTls));
         Quorum = new(_loop, _options.QuorumConfirmationAge);
     }
 

@@ -15,13 +15,15 @@ internal sealed class DoctorCommand : CliCommand
     };
 
     public DoctorCommand()
-        : base("doctor", "Check an ensemble for faults and risks, and say what to do.", "coordination doctor", "coordination doctor --strict --json")
+        : base("doctor", "Check an ensemble for faults and risks, and say what to do.", "coordination doctor",
+            "coordination doctor --strict --json")
     {
         Add(_strict);
         Add(_maxZnodes);
     }
 
-    public override string Remarks => "The command changes nothing and ignores a chroot. The exit code is 27 after an error, and 20 if no server answers.";
+    public override string Remarks =>
+        "The command changes nothing and ignores a chroot. The exit code is 27 after an error, and 20 if no server answers.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -32,10 +34,12 @@ internal sealed class DoctorCommand : CliCommand
         Finding[] findings = [.. found.OrderByDescending(static finding => finding.Severity)];
         int errors = findings.Count(static finding => finding.Severity == Severity.Error);
         int warnings = findings.Count(static finding => finding.Severity == Severity.Warning);
-        string summary = $"Checked {Formats.Count(status.Servers.Count, "server")}: {Formats.Count(errors, "error")}, {Formats.Count(warnings, "warning")}.";
+        string summary = $"Checked {Formats.Count(status.Servers.Count, "server")}: "
+            + $"{Formats.Count(errors, "error")}, {Formats.Count(warnings, "warning")}.";
         call.Output.Result(
             new { Errors = errors, Warnings = warnings, Findings = findings },
-            findings.SelectMany(static finding => new[] { $"{finding.Severity.ToString().ToLowerInvariant(),-8} {finding.Message}", $"{"",-8} {finding.Advice}", "" })
+            findings.SelectMany(static finding =>
+                new[] { $"{finding.Severity.ToString().ToLowerInvariant(),-8} {finding.Message}", $"{"",-8} {finding.Advice}", "" })
                 .Append(summary));
         return status.Servers.All(static server => server.Role == ServerRole.Unreachable) ? ExitCodes.CannotConnect
             : errors > 0 || (warnings > 0 && call.Get(_strict)) ? ExitCodes.CheckFailed
@@ -51,7 +55,8 @@ internal sealed class DoctorCommand : CliCommand
         options.ConnectionString = options.ConnectionString.Split('/')[0];
         await using CoordinationClient client = ClientSettings.CreateClient(options);
         using ProgressLine progress = call.Output.Progress("Checking");
-        EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeMetrics = true }, cancellationToken);
+        EnsembleStatus status =
+            await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeMetrics = true }, cancellationToken);
         List<Finding> findings =
         [
             .. EnsembleChecks.Run(status), .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
@@ -68,7 +73,8 @@ internal sealed class DoctorCommand : CliCommand
         }
         catch (CoordinationException e)
         {
-            findings.Add(new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}", "Check the credentials and the servers' logs."));
+            findings.Add(
+                new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}", "Check the credentials and the servers' logs."));
         }
 
         return (status, findings);

@@ -20,11 +20,13 @@ internal static class EnsembleChecks
             yield return answering.Length > 1
                 ? new(Severity.Error, "standalone", $"{alone.Address} is standalone, so it shares no data or locks with the other servers.",
                     "Give all servers the same member list, or list only one address of this server in the connection string.")
-                : new(Severity.Note, "standalone", "The server is standalone: it has the only copy of the data, and clients wait while it is down.",
+                : new(Severity.Note, "standalone",
+                    "The server is standalone: it has the only copy of the data, and clients wait while it is down.",
                     "For production, run three members. 'coordination init' creates their files.");
         }
 
-        if (answering.Select(static server => server.Version).OfType<string>().Distinct(StringComparer.Ordinal).ToArray() is [_, _, ..] versions)
+        if (answering.Select(static server => server.Version).OfType<string>().Distinct(StringComparer.Ordinal)
+            .ToArray() is [_, _, ..] versions)
         {
             yield return new(Severity.Warning, "versions", $"The servers run different versions: {string.Join(", ", versions)}.",
                 "Finish the rolling upgrade. Some features work only when all members have them.");
@@ -43,7 +45,8 @@ internal static class EnsembleChecks
         if (voters.GroupBy(static voter => voter.Addresses[0].Host, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(host => host.Count() > 1 && host.Count() * 2 >= voters.Length) is { } shared)
         {
-            yield return new(Severity.Note, "hosts", $"{shared.Count()} of {voters.Length} voters run on {shared.Key}, so its failure stops the ensemble.",
+            yield return new(Severity.Note, "hosts",
+                $"{shared.Count()} of {voters.Length} voters run on {shared.Key}, so its failure stops the ensemble.",
                 "For production, give each voter its own machine.");
         }
 
@@ -54,6 +57,7 @@ internal static class EnsembleChecks
         }
 
         foreach (QuorumMember member in StatusCommand.NotAsked(status))
-            yield return new(Severity.Note, "skipped", $"Member {member.Id} on {member.Addresses[0].Host} was not checked.", "Add its client address to --server.");
+            yield return new(Severity.Note, "skipped", $"Member {member.Id} on {member.Addresses[0].Host} was not checked.",
+                "Add its client address to --server.");
     }
 }

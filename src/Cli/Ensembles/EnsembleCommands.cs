@@ -12,6 +12,7 @@ internal static class EnsembleCommands
         new DoctorCommand(),
         new TransferCommand(),
         new CommandGroup(
-            "members", "List, add or remove the members of an ensemble.", new ListMembersCommand(), new AddMemberCommand(), new RemoveMemberCommand()),
+            "members", "List, add or remove the members of an ensemble.",
+            new ListMembersCommand(), new AddMemberCommand(), new RemoveMemberCommand()),
     ];
 }

@@ -23,14 +23,16 @@ internal sealed class AddMemberCommand : CliCommand
         Description = "ID=HOST:QUORUM_PORT:ELECTION_PORT, or the member's whole server.N line from zoo.cfg.",
     };
 
-    private readonly Option<int?> _clientPort = new("--client-port") { Description = "The member's plain-text client port. Omit it if there is only TLS." };
+    private readonly Option<int?> _clientPort =
+        new("--client-port") { Description = "The member's plain-text client port. Omit it if there is only TLS." };
     private readonly Option<bool> _observer = new("--observer") { Description = "Add a member that does not vote." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Change the addresses or the role of an existing member." };
 
     public AddMemberCommand()
         : base(
             "add", "Add a member to a running ensemble.",
-            "coordination members add 4=zk4.example:2888:3888 --client-port 2181", "coordination members add 5=zk5.example:2888:3888 --observer")
+            "coordination members add 4=zk4.example:2888:3888 --client-port 2181",
+            "coordination members add 5=zk5.example:2888:3888 --observer")
     {
         Add(_member);
         Add(_clientPort);
@@ -57,13 +59,17 @@ internal sealed class AddMemberCommand : CliCommand
 
         QuorumMember[] others = [.. current.Members.Where(member => member.Id != joining.Id)];
         if (current.Find(joining.Id) is { } existing && !call.Get(_replace))
-            throw new CliException(ExitCodes.Conflict, $"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace.");
+            throw new CliException(
+                ExitCodes.Conflict, $"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace.");
         if (Array.Find(others, other => Listeners(other).Intersect(Listeners(joining)).Any()) is { } clash)
             throw new CliException(ExitCodes.Conflict, $"Member {clash.Id} already uses one of these addresses: {clash}.");
         if (joining.ClientAddress is null && current.Members.All(static member => member.ClientAddress is not null))
             throw CliException.Usage("The other members list a client port, so this one needs one too. Pass --client-port.");
 
         await Membership.ChangeAsync(call, client, current, [.. others, joining], cancellationToken);
+        call.Output.Note($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader.");
+        if (joining.ClientAddress is { } plain && ClientSettings.UsesTls(await call.Connection.GetSettingsAsync(cancellationToken)))
+            call.Output.Warning($"Member {joining.Id} accepts clients without TLS on port {plain.Port} from its next start.");
         return ExitCodes.Success;
     }
 
@@ -113,7 +119,8 @@ internal sealed class RemoveMemberCommand : CliCommand
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
         if (current.Find(id) is null)
-            throw new CliException(ExitCodes.NotFound, $"There is no member {id}. The members are {string.Join(", ", current.Members.Select(static m => m.Id))}.");
+            throw new CliException(ExitCodes.NotFound,
+                $"There is no member {id}. The members are {string.Join(", ", current.Members.Select(static m => m.Id))}.");
 
         QuorumMember[] others = [.. current.Members.Where(member => member.Id != id)];
         if (!Array.Exists(others, static member => member.IsParticipant))

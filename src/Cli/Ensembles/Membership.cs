@@ -17,10 +17,12 @@ internal static class Membership
 
     /// <summary>Replaces the list, unless another change came first, and shows the result.</summary>
     public static async Task ChangeAsync(
-        Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members, CancellationToken cancellationToken)
+        Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members,
+        CancellationToken cancellationToken)
     {
         if (current.IsHierarchical)
-            throw new CliException(ExitCodes.Rejected, "The ensemble uses groups. Change them together with the members, with the SDK's ReconfigureAsync.");
+            throw new CliException(
+                ExitCodes.Rejected, "The ensemble uses groups. Change them together with the members, with the SDK's ReconfigureAsync.");
 
         // Servers accept a member without a plain-text client port only in a complete list.
         var wanted = new QuorumConfiguration(members, current.Version);
@@ -70,9 +72,9 @@ internal static class Membership
     }
 
     /// <summary>Says what is wrong with the number of voters, or returns null.</summary>
-    public static string? VoterAdvice(QuorumConfiguration configuration) => configuration.Members.Count(static member => member.IsParticipant) switch
+    public static string? VoterAdvice(QuorumConfiguration list) => list.Members.Count(static member => member.IsParticipant) switch
     {
-        _ when configuration.IsHierarchical => null,
+        _ when list.IsHierarchical => null,
         < 3 and var voters => $"An ensemble of {Formats.Count(voters, "voter")} stops when one fails.",
         var voters when voters % 2 == 0 => $"{voters} voters tolerate no more failures than {voters - 1}.",
         _ => null,
@@ -84,7 +86,8 @@ internal static class Membership
     {
         ErrorCode.ReconfigDisabled => "Set reconfigEnabled=true on every member, and restart them one at a time.",
         ErrorCode.NoAuth => "This needs write permission on /zookeeper/config. Authenticate as the superuser.",
-        ErrorCode.NewConfigNoQuorum => "A majority of the new members is not following the leader. Start them first, and check 'coordination status'.",
+        ErrorCode.NewConfigNoQuorum =>
+            "A majority of the new members is not following the leader. Start them first, and check 'coordination status'.",
         ErrorCode.ReconfigInProgress or ErrorCode.BadVersion => "Another change came first. Check 'coordination members list', and try again.",
         ErrorCode.BadArguments => "The server rejected the new list. Without standaloneEnabled=false, an ensemble needs at least two voters.",
         _ => null,

@@ -41,7 +41,8 @@ internal static class SecurityChecks
         if (!tls.Enabled && status.Servers.Any(static server =>
             server.Problem is null && HostPort.TryParse(server.Address, out HostPort address) && !EnsemblePlan.IsLoopback(address.Host)))
         {
-            yield return new(Severity.Warning, "encryption", "The servers accept clients without TLS, so data and passwords cross the network unencrypted.",
+            yield return new(Severity.Warning, "encryption",
+                "The servers accept clients without TLS, so data and passwords cross the network unencrypted.",
                 "Set secureClientPort, move the clients to it, and remove clientPort.");
         }
 
@@ -62,10 +63,11 @@ internal static class SecurityChecks
         }
         catch (AccessDeniedException)
         {
-            return [new(Severity.Note, "skipped", "The ACL of / was not checked, because this identity may not read it.", "Run the check as the superuser.")];
+            return [new(Severity.Note, "skipped", "The ACL of / was not checked, because this identity may not read it.",
+                "Run the check as the superuser.")];
         }
 
-        if (!acl.Entries.Any(static entry => entry.Scheme == "world" && (entry.Permissions & Changes) != 0))
+        if (!acl.Entries.Any(static entry => entry.Scheme == "world" && (entry.Permissions & Changes) != Permissions.None))
             return [];
 
         return (options.Tls.Enabled && PlainMember(status) is not null) || await AdmitsAnonymousClientsAsync(options, cancellationToken)
@@ -95,7 +97,8 @@ internal static class SecurityChecks
         try
         {
             // A session would retry a rejected TLS handshake until its timeout. A status request fails at once.
-            if (own.Tls.Enabled && !(await anonymous.GetEnsembleStatusAsync(new() { Timeout = own.ConnectTimeout }, cancellationToken)).HasQuorum)
+            if (own.Tls.Enabled
+                && !(await anonymous.GetEnsembleStatusAsync(new() { Timeout = own.ConnectTimeout }, cancellationToken)).HasQuorum)
                 return false;
             await anonymous.ExistsAsync(ZnodePath.Root, cancellationToken);
             return true;

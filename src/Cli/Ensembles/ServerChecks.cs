@@ -33,9 +33,11 @@ internal static class ServerChecks
                 "Run the check again. If the lag stays, check the member's disk and network.");
         }
 
-        if (server.AverageLatency > MaxAverageLatency)
+        // The first requests after a start are slow, so a short history says nothing.
+        if (server.AverageLatency > MaxAverageLatency && server.PacketsReceived >= 100)
         {
-            yield return new(Severity.Warning, "latency", $"{name} takes {Formats.Duration(server.AverageLatency.Value)} on average to answer a request.",
+            yield return new(Severity.Warning, "latency",
+                $"{name} takes {Formats.Duration(server.AverageLatency.Value)} on average to answer a request.",
                 "Check its CPU, and put dataLogDir on a fast disk of its own.");
         }
 
@@ -47,7 +49,8 @@ internal static class ServerChecks
     public static IEnumerable<Finding> Skipped(EnsembleStatus status)
     {
         string Names(Func<EnsembleServer, bool> condition) =>
-            string.Join(", ", status.Servers.Where(server => server.Problem is null && condition(server)).Select(static server => server.Address));
+            string.Join(", ", status.Servers.Where(server => server.Problem is null && condition(server))
+                .Select(static server => server.Address));
 
         if (Names(static server => server.Metrics.Count == 0) is [_, ..] silent)
         {
@@ -60,11 +63,14 @@ internal static class ServerChecks
     }
 
     public static long? Metric(EnsembleServer server, string name) =>
-        long.TryParse(server.Metrics.GetValueOrDefault($"zk_{name}"), NumberStyles.None, CultureInfo.InvariantCulture, out long value) ? value : null;
+        long.TryParse(server.Metrics.GetValueOrDefault($"zk_{name}"), NumberStyles.None, CultureInfo.InvariantCulture, out long value)
+            ? value
+            : null;
 
     private static IEnumerable<Finding> Disk(EnsembleServer server)
     {
-        if (Metric(server, "disk_free_bytes") is { } free && Metric(server, "disk_total_bytes") is { } total && free < Math.Min(total / 6, 10 * GiB))
+        if (Metric(server, "disk_free_bytes") is { } free && Metric(server, "disk_total_bytes") is { } total
+            && free < Math.Min(total / 6, 10 * GiB))
         {
             // By default, the server rejects writes at half of the error's threshold.
             yield return new(free < Math.Min(total / 10, 2 * GiB) ? Severity.Error : Severity.Warning, "disk",
@@ -74,7 +80,8 @@ internal static class ServerChecks
 
         if (Metric(server, "disk_rejected_writes") is > 0 and long rejected)
         {
-            yield return new(Severity.Warning, "disk", $"{server.Address} has rejected {Formats.Count(rejected, "write")} because a disk was nearly full.",
+            yield return new(Severity.Warning, "disk",
+                $"{server.Address} has rejected {Formats.Count(rejected, "write")} because a disk was nearly full.",
                 "Free or add space on every member.");
         }
 

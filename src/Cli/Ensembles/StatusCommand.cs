@@ -28,7 +28,13 @@ internal sealed class StatusCommand()
 
         if (call.Json)
         {
-            call.Output.Json(new { status.HasQuorum, Leader = status.Leader?.Address, LeaderId = status.Leader?.Id, Servers = status.Servers.Select(ToJson) });
+            call.Output.Json(new
+            {
+                status.HasQuorum,
+                Leader = status.Leader?.Address,
+                LeaderId = status.Leader?.Id,
+                Servers = status.Servers.Select(ToJson),
+            });
         }
         else
         {
@@ -40,10 +46,12 @@ internal sealed class StatusCommand()
         foreach (QuorumMember member in NotAsked(status))
             call.Output.Note($"Member {member.Id} on {member.Addresses[0].Host} is not shown. Add its client address to --server.");
         if (status.Servers.All(static server => server.Role == ServerRole.Unreachable))
-            throw new CliException(ExitCodes.CannotConnect, "No server answered. Check the addresses and the TLS options, and that the servers are running.");
+            throw new CliException(
+                ExitCodes.CannotConnect, "No server answered. Check the addresses and the TLS options, and that the servers are running.");
         return status.HasQuorum
             ? ExitCodes.Success
-            : throw new CliException(ExitCodes.CheckFailed, "No server is part of a quorum. A majority of the voters must be running and reach each other.");
+            : throw new CliException(
+                ExitCodes.CheckFailed, "No server is part of a quorum. A majority of the voters must be running and reach each other.");
     }
 
     private static object ToJson(EnsembleServer server) => new

@@ -22,7 +22,8 @@ internal sealed class TransferCommand : CliCommand
     public TransferCommand()
         : base(
             "transfer", "Move leadership to another member, without disconnecting clients.",
-            "coordination transfer --context ensemble/context.json", "coordination transfer 2 --admin http://zk1:8080 --user super") => Add(_member);
+            "coordination transfer --context ensemble/context.json", "coordination transfer 2 --admin http://zk1:8080 --user super") =>
+                Add(_member);
 
     public override string Remarks =>
         "The command needs the AdminServer of any member, and the superuser or an identity with all permissions on /.";
@@ -37,7 +38,8 @@ internal sealed class TransferCommand : CliCommand
         using (call.Output.Progress("Transferring leadership"))
         {
             Uri url = await ChooseAsync(http, urls, target, timeout, cancellationToken);
-            answer = await SendAsync(http, HttpMethod.Post, url, target is null ? "transfer_leadership" : $"transfer_leadership?to={target}", Limit, cancellationToken);
+            answer = await SendAsync(http, HttpMethod.Post, url,
+                target is null ? "transfer_leadership" : $"transfer_leadership?to={target}", Limit, cancellationToken);
         }
 
         if (answer is not { Status: HttpStatusCode.OK, Reply: { Error: null, LeaderId: { } leader } reply })
@@ -45,24 +47,30 @@ internal sealed class TransferCommand : CliCommand
 
         call.Output.Result(
             new { Leader = leader, PreviousLeader = reply.PreviousLeaderId },
-            leader == reply.PreviousLeaderId ? $"Member {leader} is already the leader." : $"Member {leader} is now the leader. It was member {reply.PreviousLeaderId}.");
+            leader == reply.PreviousLeaderId
+                ? $"Member {leader} is already the leader."
+                : $"Member {leader} is now the leader. It was member {reply.PreviousLeaderId}.");
         return ExitCodes.Success;
     }
 
     /// <summary>Picks the member that can transfer leadership in one step, or else any voter.</summary>
-    private static async Task<Uri> ChooseAsync(HttpClient http, IReadOnlyList<Uri> urls, long? target, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async Task<Uri> ChooseAsync(
+        HttpClient http, IReadOnlyList<Uri> urls, long? target, TimeSpan timeout, CancellationToken cancellationToken)
     {
         Answer[] states = await Task.WhenAll(urls.Select(url => SendAsync(http, HttpMethod.Get, url, "zabstate", timeout, cancellationToken)));
         Answer? best = states.Where(static state => state.Reply is not null).MaxBy(state =>
             (state.Reply!.Zabstate == "broadcast", state.Reply.IsLeader, target is not null && state.Reply.Myid == target, state.Reply.Voting));
         if (best is null)
-            throw new CliException(ExitCodes.CannotConnect, $"Cannot reach an AdminServer. {string.Join(' ', states.Select(static state => state.Problem))}");
+            throw new CliException(
+                ExitCodes.CannotConnect, $"Cannot reach an AdminServer. {string.Join(' ', states.Select(static state => state.Problem))}");
         if (best.Reply!.Voting)
             return best.Url;
 
         // An observer cannot transfer leadership, but it knows the leader's host. Members on different hosts normally use the same port.
         Answer leader = await SendAsync(http, HttpMethod.Get, best.Url, "leader", timeout, cancellationToken);
-        return leader.Reply?.LeaderIp is { } host && Uri.CheckHostName(host) != UriHostNameType.Unknown ? new UriBuilder(best.Url) { Host = host }.Uri : best.Url;
+        return leader.Reply?.LeaderIp is { } host && Uri.CheckHostName(host) != UriHostNameType.Unknown
+            ? new UriBuilder(best.Url) { Host = host }.Uri
+            : best.Url;
     }
 
     private static async Task<Answer> SendAsync(
@@ -78,7 +86,8 @@ internal sealed class TransferCommand : CliCommand
             status = response.StatusCode;
             return new(url, status, await response.Content.ReadFromJsonAsync<Reply>(SnakeCase, deadline.Token), null);
         }
-        catch (Exception e) when (e is HttpRequestException or JsonException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is HttpRequestException or JsonException or OperationCanceledException
+            && !cancellationToken.IsCancellationRequested)
         {
             return new(url, status, null, e switch
             {
@@ -93,14 +102,16 @@ internal sealed class TransferCommand : CliCommand
     {
         { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } => new(
             ExitCodes.AccessDenied,
-            "The AdminServer denied the transfer. Authenticate as the superuser, or as an identity with all permissions on /, with --user or --tls-cert."),
+            "The AdminServer denied the transfer. Use --user or --tls-cert for the superuser, or an identity with all permissions on /."),
         _ when answer.Status is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound
             || answer.Reply?.Error?.StartsWith("Unknown command", StringComparison.Ordinal) == true => new(
-            ExitCodes.Rejected, $"{answer.Url} cannot transfer leadership. Apache ZooKeeper and Coordination 0.1 lack this command. Restart the leader instead."),
+            ExitCodes.Rejected,
+            $"{answer.Url} cannot transfer leadership. It is an Apache server or an older version. Restart the leader instead."),
         { Reply: null } => new(ExitCodes.CannotConnect, $"{answer.Problem} Run 'coordination status' to see which member leads."),
         { Reply: var reply } => new(
             answer.Status == HttpStatusCode.BadRequest ? ExitCodes.Usage : ExitCodes.Rejected,
-            $"Cannot transfer leadership. {reply.Error ?? "An election is in progress"}.{(reply.LeaderId is { } id ? $" The leader is member {id}." : "")}"),
+            $"Cannot transfer leadership. {reply.Error ?? "An election is in progress"}."
+            + (reply.LeaderId is { } id ? $" The leader is member {id}." : "")),
     };
 
     private sealed record Answer(Uri Url, HttpStatusCode? Status, Reply? Reply, string? Problem);

@@ -11,7 +11,8 @@ internal static class ZnodeChecks
     private const int Shown = 5;
     private const int InFlight = 128;
 
-    public static async Task<List<Finding>> RunAsync(ICoordinationClient client, int limit, ProgressLine progress, CancellationToken cancellationToken)
+    public static async Task<List<Finding>> RunAsync(
+        ICoordinationClient client, int limit, ProgressLine progress, CancellationToken cancellationToken)
     {
         if (limit == 0)
             return [];
@@ -41,25 +42,31 @@ internal static class ZnodeChecks
 
         List<Finding> findings = [.. Report(notable)];
         if (isPartial)
-            findings.Add(new(Severity.Note, "skipped", $"Only {Formats.Count(queued, "znode")} nearest the root were checked for size.", "Raise --max-znodes to check more."));
+            findings.Add(new(Severity.Note, "skipped", $"Only {Formats.Count(queued, "znode")} nearest the root were checked for size.",
+                "Raise --max-znodes to check more."));
         if (denied > 0)
-            findings.Add(new(Severity.Note, "skipped", $"This identity may not read {Formats.Count(denied, "subtree")}.", "Run the check as the superuser."));
+            findings.Add(new(Severity.Note, "skipped", $"This identity may not read {Formats.Count(denied, "subtree")}.",
+                "Run the check as the superuser."));
         return findings;
     }
 
     private static IEnumerable<Finding> Report(List<Visit> notable)
     {
-        Visit[] large = [.. notable.Where(static visit => visit.Stat.DataLength >= LargeValue).OrderByDescending(static visit => visit.Stat.DataLength)];
+        Visit[] large = [.. notable.Where(static visit => visit.Stat.DataLength >= LargeValue)
+            .OrderByDescending(static visit => visit.Stat.DataLength)];
         if (large.Length > 0)
         {
-            yield return new(Severity.Warning, "large-znodes", $"Very large values: {Describe(large, static stat => Formats.Bytes(stat.DataLength))}.",
+            yield return new(
+                Severity.Warning, "large-znodes", $"Very large values: {Describe(large, static stat => Formats.Bytes(stat.DataLength))}.",
                 "Split or compress them, or store them elsewhere. They slow replication, and the default limit is 1 MiB.");
         }
 
-        Visit[] crowded = [.. notable.Where(static visit => visit.Stat.NumChildren >= ManyChildren).OrderByDescending(static visit => visit.Stat.NumChildren)];
+        Visit[] crowded = [.. notable.Where(static visit => visit.Stat.NumChildren >= ManyChildren)
+            .OrderByDescending(static visit => visit.Stat.NumChildren)];
         if (crowded.Length > 0)
         {
-            yield return new(Severity.Warning, "many-children", $"Very long child lists: {Describe(crowded, static stat => Formats.Count(stat.NumChildren, "znode"))}.",
+            yield return new(Severity.Warning, "many-children",
+                $"Very long child lists: {Describe(crowded, static stat => Formats.Count(stat.NumChildren, "znode"))}.",
                 "Delete unused children, or spread them over several parents. Java clients fail on a list of more than 1 MiB.");
         }
     }

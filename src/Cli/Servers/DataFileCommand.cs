@@ -24,20 +24,25 @@ internal sealed class DataFileCommand : CliCommand
         Add(_logs);
     }
 
-    public override string Remarks => "The command changes nothing. It exits with code 4 if the data is damaged. --json writes one object per line.";
+    public override string Remarks =>
+        "The command changes nothing. It exits with code 4 if the data is damaged. --json writes one object per line.";
 
     public override bool UsesConnection => false;
 
     // Reading cannot be canceled, and it changes nothing, so a signal may end the process at once.
     public override bool HandlesSignals => true;
 
-    public override Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    public override Task<int> RunAsync(Invocation call, CancellationToken cancellationToken) =>
+        Read(call, cancellationToken) is not ExitCodes.Success and var code
+            ? throw new CliException(code, "The data is damaged or incomplete. The output names the cause. Copy the files before a repair.")
+            : Task.FromResult(ExitCodes.Success);
+
+    private int Read(Invocation call, CancellationToken cancellationToken)
     {
         using var lines = new LineWriter(call.Output, cancellationToken);
-        int code;
         try
         {
-            code = _run(new()
+            return _run(new()
             {
                 Path = call.ResolveFile(call.Get(_path)),
                 LogDirectory = call.Get(_logs) is { } logs ? call.ResolveFile(logs) : null,
@@ -50,10 +55,6 @@ internal sealed class DataFileCommand : CliCommand
         {
             lines.Flush();
         }
-
-        return code == ExitCodes.Success
-            ? Task.FromResult(code)
-            : throw new CliException(code, "The data is damaged or incomplete. The output names the cause. Copy the files before you repair them.");
     }
 
     /// <summary>Passes whole lines to the tool's output in batches.</summary>

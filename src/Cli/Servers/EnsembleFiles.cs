@@ -28,7 +28,8 @@ internal static class EnsembleFiles
         Dictionary<string, string> files = Compose(plan, directory, members, clients);
         string[] entries = [.. files.Keys.Select(name => Path.Combine(directory, name.Split('/')[0])).Distinct(StringComparer.Ordinal)];
         if ((File.Exists(directory) ? directory : Array.Find(entries, Path.Exists)) is { } existing)
-            throw new CliException(ExitCodes.Conflict, $"{existing} already exists, and init never overwrites. Choose another directory. Nothing was changed.");
+            throw new CliException(ExitCodes.Conflict,
+                $"{existing} already exists, and init never overwrites. Choose another directory. Nothing was changed.");
 
         List<string> written = [];
         try
@@ -53,11 +54,13 @@ internal static class EnsembleFiles
         return members.CertificateExpiry;
     }
 
-    private static Dictionary<string, string> Compose(EnsemblePlan plan, string directory, CertificateAuthority members, CertificateAuthority clients)
+    private static Dictionary<string, string> Compose(
+        EnsemblePlan plan, string directory, CertificateAuthority members, CertificateAuthority clients)
     {
         var files = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            [Context] = ContextFile.Format(new() { Server = plan.ConnectionString, Admin = plan.AdminUrls, TlsCa = "ca.pem", TlsCert = "admin.pem" }),
+            [Context] = ContextFile.Format(
+                new() { Server = plan.ConnectionString, Admin = plan.AdminUrls, TlsCa = "ca.pem", TlsCert = "admin.pem" }),
             ["ca.pem"] = members.RootPem,
             ["admin.pem"] = members.Issue(Administrator),
             ["authority/members.pem"] = members.SecretPem,
@@ -69,7 +72,9 @@ internal static class EnsembleFiles
         string secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n";
         foreach (PlannedMember member in plan.Members)
         {
-            string[] names = member.IsLoopback ? [.. new[] { member.Host, "localhost", "127.0.0.1", "::1" }.Distinct(StringComparer.Ordinal)] : [member.Host];
+            string[] names = member.IsLoopback
+                ? [.. new[] { member.Host, "localhost", "127.0.0.1", "::1" }.Distinct(StringComparer.Ordinal)]
+                : [member.Host];
             files[$"{member.Folder}/zoo.cfg"] = ConfigurationOf(member, plan);
             files[$"{member.Folder}/member.pem"] = members.Issue($"CN={member.Folder}", names);
             files[$"{member.Folder}/members-ca.pem"] = members.RootPem;

@@ -36,7 +36,8 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
 
     public string AdminUrls => string.Join(',', Members.Select(static member => $"https://{new HostPort(member.Host, member.Ports.Admin)}"));
 
-    public static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
+    public static bool IsLoopback(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
 
     /// <summary>Returns three hosts: all the same, or all different.</summary>
     public static string[] ParseHosts(string text)
@@ -53,7 +54,8 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
     /// <summary>Returns three ports. Members that share a host count up from a single port.</summary>
     public static int[] ParsePorts(string option, string text, bool shareHost)
     {
-        int[] ports = [.. Words(text).Select(static word => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int port) ? port : 0)];
+        int[] ports = [.. Words(text)
+            .Select(static word => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int port) ? port : 0)];
         ports = ports is [var first] ? [.. Enumerable.Range(0, Size).Select(i => shareHost ? first + i : first)] : ports;
         return ports.Length == Size && Array.TrueForAll(ports, static port => port is > 0 and <= IPEndPoint.MaxPort)
             ? ports
@@ -79,7 +81,8 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
             foreach (int port in (int[])[ports.Client, ports.Quorum, ports.Election, ports.Admin])
             {
                 if (!used.Add(new(host, port)))
-                    throw CliException.Usage($"Port {port} is used twice on {host}. Members on one host each take the next port, so leave room for three.");
+                    throw CliException.Usage(
+                        $"Port {port} is used twice on {host}. Members on one host each take the next port, so leave room for three.");
             }
         }
     }
@@ -98,7 +101,8 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
                 return ip.ToString();
         }
         else if (host.Length <= 253 && host.Split('.').All(static label =>
-            label.Length is > 0 and <= 63 && label[0] != '-' && label[^1] != '-' && label.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')))
+            label.Length is > 0 and <= 63 && label[0] != '-' && label[^1] != '-'
+                && label.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')))
         {
             return host.ToLowerInvariant();
         }

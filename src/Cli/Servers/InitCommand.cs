@@ -91,7 +91,11 @@ internal sealed class InitCommand : CliCommand
             PlannedMember first = plan.Members[0];
             yield return "Copy each member's files to its host. Keep their permissions, and give them to the server's user:";
             foreach (PlannedMember member in plan.Members)
-                yield return $"  {member.Host}: the files in {Shown(member.Folder)} to {member.ConfigDirectory}, and those in its data folder to {member.DataDirectory}";
+            {
+                yield return $"  the files in {Shown(member.Folder)} to {member.ConfigDirectory} on {member.Host}";
+                yield return $"  the files in {Shown($"{member.Folder}/data")} to {member.DataDirectory} on {member.Host}";
+            }
+
             yield return "";
             yield return "Start the member on each host:";
             yield return $"  coordination serve {ShellWord.Quote($"{first.ConfigDirectory}/zoo.cfg")}";
@@ -103,7 +107,8 @@ internal sealed class InitCommand : CliCommand
         yield return "";
         yield return $"An application connects with the settings in {Shown(EnsembleFiles.ApplicationSettings)}.";
         yield return string.Create(
-            CultureInfo.InvariantCulture, $"The certificates expire on {expiry:yyyy-MM-dd}. Keep {Shown("authority")} safe: its keys issue new ones.");
+            CultureInfo.InvariantCulture,
+            $"The certificates expire on {expiry:yyyy-MM-dd}. Keep {Shown("authority")} safe: its keys issue new ones.");
     }
 
     private EnsemblePlan Plan(Invocation call, string directory)
@@ -111,20 +116,25 @@ internal sealed class InitCommand : CliCommand
         string[] hosts = EnsemblePlan.ParseHosts(call.Get(_hosts)!);
         bool shareHost = hosts[0] == hosts[1];
         bool inPlace = shareHost || EnsemblePlan.IsLoopback(hosts[0]);
-        if (inPlace && Array.Find([_configDirectory, _dataDirectory], option => call.Parsed.GetResult(option) is { Implicit: false }) is { } given)
-            throw CliException.Usage($"{given.Name} applies only to members on three other hosts. On this machine, each member runs from its folder.");
+        if (inPlace
+            && Array.Find([_configDirectory, _dataDirectory], option => call.Parsed.GetResult(option) is { Implicit: false }) is { } given)
+            throw CliException.Usage(
+                $"{given.Name} applies only to members on three other hosts. On this machine, each member runs from its folder.");
 
         int[] Ports(Option<string> option) => EnsemblePlan.ParsePorts(option.Name, call.Get(option)!, shareHost);
         string Remote(Option<string> option) => call.Get(option) is (['/', _, ..] or [_, ':', '/' or '\\', ..]) and var path
             ? EnsemblePlan.ConfigPath(path.Replace('\\', '/'))
             : throw CliException.Usage($"{option.Name} must be an absolute path on the members' hosts.");
 
-        (int[] client, int[] quorum, int[] election, int[] admin) = (Ports(_clientPort), Ports(_quorumPort), Ports(_electionPort), Ports(_adminPort));
+        (int[] client, int[] quorum, int[] election, int[] admin) =
+            (Ports(_clientPort), Ports(_quorumPort), Ports(_electionPort), Ports(_adminPort));
         return new(
             [
                 .. hosts.Select((host, i) =>
                 {
-                    string keys = inPlace ? EnsemblePlan.ConfigPath(Path.Combine(directory, PlannedMember.FolderOf(i + 1))) : Remote(_configDirectory);
+                    string keys = inPlace
+                        ? EnsemblePlan.ConfigPath(Path.Combine(directory, PlannedMember.FolderOf(i + 1)))
+                        : Remote(_configDirectory);
                     return new PlannedMember(
                         i + 1, host, new(client[i], quorum[i], election[i], admin[i]), keys, inPlace ? $"{keys}/data" : Remote(_dataDirectory));
                 }),

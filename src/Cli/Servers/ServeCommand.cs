@@ -52,13 +52,16 @@ internal sealed class ServeCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
+        if (call.Get(_port) is < 0 or > IPEndPoint.MaxPort)
+            throw CliException.Usage("--port must be from 0 to 65535.");
+
         string? file = call.Get(_file) is { } name ? call.ResolveFile(name) : null;
         List<string> definitions = file is null ? [$"-DdataDir={call.ResolveFile(DevelopmentData)}"] : [];
         definitions.AddRange(call.Definitions);
         if (call.Get(_data) is { } data)
             definitions.Add($"-DdataDir={call.ResolveFile(data)}");
         if (call.Get(_port) is { } port)
-            definitions.Add(port is >= 0 and <= IPEndPoint.MaxPort ? $"-DclientPort={port}" : throw CliException.Usage("--port must be from 0 to 65535."));
+            definitions.Add($"-DclientPort={port}");
 
         // The Docker image's variables would open a development server on all interfaces.
         Dictionary<string, string> variables = call.Terminal.Variables
@@ -89,8 +92,9 @@ internal sealed class ServeCommand : CliCommand
 
     /// <summary>The address at which a client on this machine reaches a listener.</summary>
     private static string Reachable(IPEndPoint endpoint) =>
-        (endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any) ? new(IPAddress.Loopback, endpoint.Port) : endpoint)
-        .ToString();
+        endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any)
+            ? $"{IPAddress.Loopback}:{endpoint.Port}"
+            : endpoint.ToString();
 
     private static string Listening(ServerHost server, CoordinationServerOptions options) => JsonSerializer.Serialize(
         new

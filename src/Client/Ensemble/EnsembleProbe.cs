@@ -3,13 +3,18 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Collects the status of all servers for one client.</summary>
-internal sealed class EnsembleProbe(CoordinationClient client, TlsSettings? tls)
+internal sealed class EnsembleProbe(CoordinationClient client, Func<string> connectionString, TlsSettings? tls)
 {
     // Without a quorum the member list cannot be read, and that is when the caller most needs to see every member.
     private volatile QuorumConfiguration? _configuration;
 
-    public async Task<EnsembleStatus> RunAsync(IEnumerable<ServerAddress> listed, EnsembleStatusOptions options, CancellationToken cancellationToken)
+    /// <summary>Asks the servers. The client must be open, so that its connection string is known and valid.</summary>
+    public async ValueTask<EnsembleStatus> RunAsync(EnsembleStatusOptions options, CancellationToken cancellationToken)
     {
+        if (options.Timeout <= TimeSpan.Zero || options.Timeout > TimeSpan.FromDays(1))
+            throw new ArgumentOutOfRangeException(nameof(options), options.Timeout, "The timeout must be positive and at most one day.");
+
+        (ServerAddress[] listed, _) = ConnectionStringParser.Parse(connectionString(), allowUnusualChroot: true);
         List<ServerProbe> probes = [.. listed.Distinct().Select(address => new ServerProbe(address, tls, options.Timeout))];
         bool hadSession = client.State == SessionState.Connected;
         EnsembleServer[] servers = await Task.WhenAll(probes.Select(probe => probe.GetStatusAsync(cancellationToken)));
@@ -43,12 +48,14 @@ internal sealed class EnsembleProbe(CoordinationClient client, TlsSettings? tls)
         }));
         return new()
         {
-            Servers = [.. complete.OrderBy(static server => server.Id ?? long.MaxValue).ThenBy(static server => server.Address, StringComparer.Ordinal)],
+            Servers = [.. complete.OrderBy(static server => server.Id ?? long.MaxValue)
+                .ThenBy(static server => server.Address, StringComparer.Ordinal)],
             Configuration = configuration,
         };
     }
 
-    private static bool IsServingMember(EnsembleServer server) => server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
+    private static bool IsServingMember(EnsembleServer server) =>
+        server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
 
     private async Task ReadConfigurationAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -79,7 +79,8 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
 
         await using var secure = new SslStream(network);
         await secure.AuthenticateAsClientAsync(tls.For(address.Host), cancellationToken);
-        _certificateExpiry = secure.RemoteCertificate is X509Certificate2 certificate ? new DateTimeOffset(certificate.NotAfter.ToUniversalTime()) : null;
+        _certificateExpiry =
+            secure.RemoteCertificate is X509Certificate2 certificate ? new DateTimeOffset(certificate.NotAfter.ToUniversalTime()) : null;
         return await ExchangeAsync(secure, command, cancellationToken);
     }
 

@@ -44,7 +44,8 @@ public sealed class DoctorTests
     public void Metrics_past_a_threshold_are_findings(string expected, string metrics) =>
         Assert.Equal(expected, Describe(ServerChecks.Run(Healthy with
         {
-            Metrics = metrics.Split(' ').Select(static pair => pair.Split('=')).ToDictionary(static pair => $"zk_{pair[0]}", static pair => pair[1]),
+            Metrics = metrics.Split(' ').Select(static pair => pair.Split('='))
+                .ToDictionary(static pair => $"zk_{pair[0]}", static pair => pair[1]),
         })));
 
     [Fact]
@@ -69,7 +70,8 @@ public sealed class DoctorTests
     [InlineData(6, "certificate Error")]
     public void A_certificate_is_reported_before_it_expires(int days, string expected) =>
         Assert.Equal(expected, Describe(SecurityChecks.Certificates(
-            new() { Servers = [Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }] }, new(), DateTimeOffset.UnixEpoch)));
+            new() { Servers = [Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }] }, new(),
+                DateTimeOffset.UnixEpoch)));
 
     private static string Describe(IEnumerable<Finding> findings) =>
         string.Join(", ", findings.Select(static finding => $"{finding.Check} {finding.Severity}"));

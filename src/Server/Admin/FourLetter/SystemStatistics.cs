@@ -30,7 +30,8 @@ internal sealed record SystemStatistics(long DataBytes, long LogBytes, long Open
     {
         try
         {
-            (DiskSpace data, DiskSpace log) = (PhysicalDisk.Instance.Space(facts.SnapshotDirectory), PhysicalDisk.Instance.Space(facts.LogDirectory));
+            (DiskSpace data, DiskSpace log) =
+                (PhysicalDisk.Instance.Space(facts.SnapshotDirectory), PhysicalDisk.Instance.Space(facts.LogDirectory));
             return data.Free <= log.Free ? data : log;
         }
         catch (Exception e) when (FourLetterCommands.IsSystemError(e))

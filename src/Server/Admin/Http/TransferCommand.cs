@@ -33,7 +33,8 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
         {
             if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) || before.Members.WeightOf(id) == 0)
             {
-                IEnumerable<long> voters = before.Members.Members.Select(static member => member.Id).Where(voter => before.Members.WeightOf(voter) > 0);
+                IEnumerable<long> voters = before.Members.Members.Select(static member => member.Id)
+                    .Where(voter => before.Members.WeightOf(voter) > 0);
                 await JsonReply.SendErrorAsync(context, 400, Name, $"The new leader must be a voting member: {string.Join(", ", voters)}");
                 return;
             }
@@ -63,7 +64,8 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
                 return null;
         }
 
-        HandOverOutcome outcome = await Task.Run(() => loop.HandOverAsync(target, Limit), cancellationToken).WaitAsync(Limit * 2, cancellationToken);
+        HandOverOutcome outcome = await Task.Run(() => loop.HandOverAsync(target, Limit), cancellationToken)
+            .WaitAsync(Limit * 2, cancellationToken);
         return outcome switch
         {
             { Successor: { } successor } when target is null || successor == target => null,

@@ -13,7 +13,8 @@ public sealed class ApacheEnsembleTests
     {
         Peers.Require(Peer.Apache);
         int[] ports = LoopbackPort.Free(8);
-        string[] lines = [.. Enumerable.Range(0, 2).Select(i => $"server.{i + 1}=127.0.0.1:{ports[i + 2]}:{ports[i + 4]};127.0.0.1:{ports[i]}")];
+        string[] lines =
+            [.. Enumerable.Range(0, 2).Select(i => $"server.{i + 1}=127.0.0.1:{ports[i + 2]}:{ports[i + 4]};127.0.0.1:{ports[i]}")];
         ApachePeer Start(int id) => ApachePeer.Start(new()
         {
             Id = id,

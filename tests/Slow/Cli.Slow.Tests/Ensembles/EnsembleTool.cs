@@ -16,7 +16,8 @@ internal static class EnsembleTool
         await Eventually.HoldsAsync(
             async () => (last = await tool.RunAsync(["status", "--json", .. options])).ExitCode == ExitCodes.Success
                 && last.Json.GetProperty("servers").EnumerateArray().Count(static server =>
-                    server.GetProperty("lag").ValueKind == JsonValueKind.Number && server.GetProperty("id").ValueKind == JsonValueKind.Number) == count,
+                    server.GetProperty("lag").ValueKind == JsonValueKind.Number
+                        && server.GetProperty("id").ValueKind == JsonValueKind.Number) == count,
             Limit, () => $"{last?.Error}\n{last?.Output}", TestContext.Current.CancellationToken);
         return last!.Json;
     }
@@ -26,7 +27,8 @@ internal static class EnsembleTool
     {
         CommandResult? last = null;
         await Eventually.HoldsAsync(
-            async () => !(last = await tool.RunAsync(["transfer", .. arguments])).Error.Contains("did not respond within", StringComparison.Ordinal),
+            async () => !(last = await tool.RunAsync(["transfer", .. arguments]))
+                .Error.Contains("did not respond within", StringComparison.Ordinal),
             Limit, () => last!.Error, TestContext.Current.CancellationToken);
         return last!;
     }

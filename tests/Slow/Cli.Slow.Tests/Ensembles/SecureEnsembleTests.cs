@@ -56,7 +56,8 @@ public sealed class SecureEnsembleTests
         options.Tls.CertificateFile = null;
         options.OperationTimeout = TimeSpan.FromMilliseconds(500);
         await using var anonymous = new CoordinationClient(options);
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await anonymous.CreateAsync("/x", cancellationToken: Cancellation));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(async () =>
+            await anonymous.CreateAsync("/x", cancellationToken: Cancellation));
         Assert.False((await anonymous.GetEnsembleStatusAsync(new() { Timeout = EnsembleTool.Limit }, Cancellation)).HasQuorum);
 
         (await tool.RunAsync("members", "remove", "3", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.AccessDenied, "superuser");
