@@ -1,0 +1,31 @@
+# Build from the root of the repository:
+#   docker build -f deploy/Dockerfile -t coordination .
+
+FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends clang zlib1g-dev \
+    && rm -rf /var/lib/apt/lists/*
+WORKDIR /source
+COPY .editorconfig Directory.Build.props Directory.Packages.props global.json ./
+COPY src/Directory.Build.props src/
+COPY src/Protocol src/Protocol
+COPY src/Server src/Server
+RUN dotnet publish src/Server --configuration Release --use-current-runtime -p:PublishAot=true --output /publish \
+    && mkdir -p /empty/data
+
+# This image has the native libraries that the server needs, such as OpenSSL, but no shell and no .NET runtime.
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
+COPY --from=build /publish/Coordination.Server /opt/coordination/
+COPY --from=build --chown=1654:1654 /empty/data /data
+COPY LICENSE /opt/coordination/
+
+# With these variables the server listens on all interfaces. A file mounted at /conf/zoo.cfg replaces them.
+ENV ZOO_DATA_DIR=/data \
+    ZOO_AUTOPURGE_PURGEINTERVAL=1 \
+    ZOO_4LW_COMMANDS_WHITELIST=srvr,ruok,mntr,conf
+
+# A numeric user lets Kubernetes verify runAsNonRoot.
+USER 1654:1654
+VOLUME /data
+EXPOSE 2181 2888 3888
+ENTRYPOINT ["/opt/coordination/Coordination.Server"]
