@@ -51,6 +51,18 @@ public sealed record CreateOptions
     public bool PersistentParents { get; init; }
 
     /// <summary>
+    /// Gets the path under which missing parents are temporary, or <see langword="null"/> if none are. Use it for short-lived znodes whose
+    /// parent is often new, such as those of a lock per order. This implies <see cref="CreateParents"/>, and is ignored with
+    /// <see cref="PersistentParents"/>.
+    /// </summary>
+    /// <remarks>
+    /// The client creates the missing parents as containers in the same round trip as the znode. It deletes those that it created under
+    /// this path when they have been empty and unused for about a second, or ten seconds if other clients have used them. It never deletes
+    /// this path itself, or a parent whose data or ACL was changed.
+    /// </remarks>
+    public ZnodePath? TemporaryParentsUnder { get; init; }
+
+    /// <summary>
     /// Gets a value indicating whether the client finds the created znode again if the response is lost. To identify the znode, the client
     /// adds Curator's prefix <c>_c_&lt;uuid&gt;-</c> to its name. A failed or canceled create leaves no znode behind.
     /// </summary>

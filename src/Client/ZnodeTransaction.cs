@@ -20,10 +20,11 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
     public IZnodeTransaction Create(ZnodePath path, ReadOnlyMemory<byte> data = default, CreateOptions? options = null)
     {
         options ??= new();
-        if (options.CreateParents || options.PersistentParents || options.SurviveLostReply || options.ListSiblings)
+        if (options.CreateParents || options.PersistentParents || options.SurviveLostReply || options.ListSiblings
+            || options.TemporaryParentsUnder is not null)
         {
             throw new ArgumentException(
-                "A transaction does not support CreateParents, PersistentParents, SurviveLostReply or ListSiblings. "
+                "A transaction does not support CreateParents, PersistentParents, TemporaryParentsUnder, SurviveLostReply or ListSiblings. "
                 + "Create missing parents before the transaction, or as earlier operations in it.",
                 nameof(options));
         }

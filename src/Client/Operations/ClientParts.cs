@@ -20,6 +20,8 @@ internal sealed class ClientParts
     {
         Operations = operationsUnder(chroot);
         _parents = new(Operations);
+        Sweeper = new(Operations, closing);
+        Operations.Parents.StartSweeps = Sweeper.Start;
         Deletes = new(Operations.InBackground(), metrics, log, closing);
         Protected = new(Operations, _parents, Deletes, operationTimeout);
         Reads = new(Operations.InBackground());
@@ -29,6 +31,8 @@ internal sealed class ClientParts
     }
 
     public ZnodeOperations Operations { get; }
+
+    public ParentSweeper Sweeper { get; }
 
     public GuaranteedDeletes Deletes { get; }
 
@@ -69,7 +73,7 @@ internal sealed class ClientParts
                 throw Refusal.OfCreate(reply.Error, options, path, Operations.CreatesParentOf(path, options));
 
             // The server can reap a new container before its child is created. The next round creates it again.
-            await _parents.EnsureAsync(path.Parent, options.PersistentParents, cancellationToken);
+            await _parents.EnsureAsync(path.Parent, options, cancellationToken);
         }
     }
 }

@@ -12,14 +12,12 @@ internal sealed class ParentCreator(ZnodeOperations operations)
     // It is there, its parent is to be made first, or containers are not known.
     private const Answers Expected = Answers.Exists | Answers.Absent | Answers.Unknown;
 
-    private volatile bool _containersUnknown;
-
     /// <summary>Makes sure that a path exists.</summary>
     /// <param name="path">The last one to create.</param>
-    /// <param name="persistent">Whether to create persistent znodes instead of containers.</param>
+    /// <param name="options">The options of the child's create, which say what kind of parents it gets.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
     /// <returns>A task.</returns>
-    public async ValueTask EnsureAsync(ZnodePath path, bool persistent, CancellationToken cancellationToken)
+    public async ValueTask EnsureAsync(ZnodePath path, CreateOptions options, CancellationToken cancellationToken)
     {
         if (path.IsRoot)
         {
@@ -32,7 +30,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         ZnodePath at = path;
         while (true)
         {
-            ErrorCode error = await CreateAsync(at, persistent, cancellationToken);
+            ErrorCode error = await CreateAsync(at, options, cancellationToken);
             if (error is ErrorCode.Ok or ErrorCode.NodeExists)
                 break;
             if (error != ErrorCode.NoNode)
@@ -51,7 +49,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
 
         while (missing.TryPop(out ZnodePath next))
         {
-            ErrorCode error = await CreateAsync(next, persistent, cancellationToken);
+            ErrorCode error = await CreateAsync(next, options, cancellationToken);
 
             // A container above may have been reaped meanwhile; the caller starts over then.
             if (error is not (ErrorCode.Ok or ErrorCode.NodeExists or ErrorCode.NoNode))
@@ -59,7 +57,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         }
     }
 
-    private async ValueTask<ErrorCode> CreateAsync(ZnodePath path, bool persistent, CancellationToken cancellationToken)
+    private async ValueTask<ErrorCode> CreateAsync(ZnodePath path, CreateOptions options, CancellationToken cancellationToken)
     {
         if (path.IsRoot)
             return ErrorCode.NodeExists;
@@ -68,12 +66,14 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         {
             try
             {
-                persistent |= _containersUnknown;
-                CreateOptions options = persistent ? Persistent : Container;
-                Reply<Create2Response> reply = (await operations.CreateOnceAsync(path, [], options, cancellationToken, Expected)).Reply;
+                bool persistent = options.PersistentParents || operations.Parents.ContainersUnknown;
+                CreateOptions kind = persistent ? Persistent : Container;
+                Reply<Create2Response> reply = (await operations.CreateOnceAsync(path, [], kind, cancellationToken, Expected)).Reply;
+                if (reply.Error == ErrorCode.Ok && !persistent && options.TemporaryParentsUnder is { } kept)
+                    operations.Parents.ParentAnswered(path, reply.Error, reply.Body.Stat.Czxid, kept, Environment.TickCount64);
                 if (reply.Error != ErrorCode.Unimplemented || persistent)
                     return reply.Error;
-                _containersUnknown = true;
+                operations.Parents.ContainersUnknown = true;
             }
             catch (OutcomeUnknownException)
             {

@@ -67,7 +67,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     mayExist = false;
                     if (reply.Error != ErrorCode.NoNode || !operations.CreatesParentOf(named, options) || attempt == MostAttempts)
                         throw Refusal.OfCreate(reply.Error, options, named, operations.CreatesParentOf(named, options));
-                    await parents.EnsureAsync(parent, options.PersistentParents, cancellationToken);
+                    await parents.EnsureAsync(parent, options, cancellationToken);
                 }
                 catch (Exception e) when (Refusal.IsTransient(e) && attempt < MostAttempts && Stopwatch.GetElapsedTime(began) < patience)
                 {

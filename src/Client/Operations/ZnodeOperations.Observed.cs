@@ -21,20 +21,29 @@ internal sealed partial class ZnodeOperations
     /// <returns>Operations that start no root spans.</returns>
     public ZnodeOperations InBackground() => new(loop, paths, access, metrics, traces) { IsBackground = true };
 
+    /// <summary>Sends a request alone, or the group that contains it.</summary>
+    private void Send(PendingRequest request, PendingRequest[]? group)
+    {
+        if (group is null)
+            loop.Send(request);
+        else
+            loop.Send(group);
+    }
+
     private ValueTask<Reply<T>> MeasureAsync<T>(
-        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest? behind = null)
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest[]? group = null)
     {
         if (!IsObserved)
         {
-            loop.Send(request, behind);
+            Send(request, group);
             return new(answer);
         }
 
-        return new(ObserveAsync(operation, path, request, answer, answers, behind));
+        return new(ObserveAsync(operation, path, request, answer, answers, group));
     }
 
     private async Task<Reply<T>> ObserveAsync<T>(
-        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest? behind)
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest[]? group)
     {
         Activity? activity = StartsSpan ? Start(operation) : null;
         activity?.SetTag("coordination.path", path.Value);
@@ -42,7 +51,7 @@ internal sealed partial class ZnodeOperations
         string? error = null;
         try
         {
-            loop.Send(request, behind);
+            Send(request, group);
             Reply<T> reply = await answer;
             if (reply.Error == ErrorCode.Ok)
                 return reply;

@@ -10,6 +10,12 @@ namespace Coordination.Client;
 /// <param name="traces">Whether tracing is enabled.</param>
 internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLists access, ClientMetrics metrics, bool traces)
 {
+    // The size of a request that no caller awaits is not checked, so longer paths get their parents one request at a time.
+    private const int MaxPipelinedPath = 1024;
+
+    /// <summary>The parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>.</summary>
+    public TemporaryParents Parents { get; } = new();
+
     /// <summary>The session's thread.</summary>
     public SessionLoop Loop => loop;
 
@@ -23,27 +29,30 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
     /// Whether to create a missing parent: the caller requested it, or the parent is the chroot, which is invisible to the caller.
     /// </summary>
     public bool CreatesParentOf(ZnodePath path, CreateOptions options) =>
-        options.CreateParents || options.PersistentParents || paths.IsChildOfChroot(path);
+        options.CreateParents || options.PersistentParents || options.TemporaryParentsUnder is not null || paths.IsChildOfChroot(path);
 
-    /// <summary>Creates without any of the recoveries; lists the siblings if the options say so.</summary>
+    /// <summary>Creates without any of the recoveries; sends temporary parents before it and a list after it if the options say so.</summary>
     public async ValueTask<CreateAnswer> CreateOnceAsync(
         ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken, Answers answers = Answers.None)
     {
         if (CreatesParentOf(path, options))
             answers |= Answers.Absent;
-        SiblingsCall? list = options.ListSiblings ? new(paths.ToServer(path.Parent), path.Parent) : null;
+        ZnodePath? kept = options.PersistentParents || path.IsRoot ? default(ZnodePath?) : options.TemporaryParentsUnder;
+        ZnodePath parent = options.ListSiblings || kept is not null ? path.Parent : default;
+        SiblingsCall? list = options.ListSiblings ? new(paths.ToServer(parent), parent) : null;
         AwaitedRequest<Reply<Create2Response>> create =
             Requests.Create(paths.ToServer(path), data, options, access.For(path, options.Acl), path, list);
+        PendingRequest[]? group = GroupOf(create, list, parent, kept);
         create.CancelWith(cancellationToken);
-        if (list is null)
-            return new(await MeasureAsync("create", path, create, create.Task, answers), null);
-
-        list.CancelWith(cancellationToken);
-        ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, answers, list);
+        list?.CancelWith(cancellationToken);
+        ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, answers, group);
 
         // The list is answered last. To wait for it first wakes one thread, once.
-        ZnodeChildren? siblings = await TryListAsync(list, path.Parent);
-        return new(await creating, siblings);
+        ZnodeChildren? siblings = list is null ? null : await TryListAsync(list, parent);
+        Reply<Create2Response> reply = await creating;
+        if (kept is not null)
+            Parents.ChildAnswered(parent, reply.Error, Environment.TickCount64);
+        return new(reply, siblings);
     }
 
     /// <summary>Reads data and stat; null if absent.</summary>
@@ -205,6 +214,28 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         string[] sorted = [.. names];
         Array.Sort(sorted, StringComparer.Ordinal);
         return sorted;
+    }
+
+    /// <summary>Returns the create with the requests that go with it, or null if there are none.</summary>
+    private PendingRequest[]? GroupOf(PendingRequest create, SiblingsCall? list, ZnodePath parent, ZnodePath? kept)
+    {
+        int levels = kept is null || Parents.ContainersUnknown || parent.Value.Length > MaxPipelinedPath
+            ? 0
+            : Parents.CountUncertain(parent, Environment.TickCount64);
+        if (levels == 0 && list is null)
+            return null;
+
+        var group = new PendingRequest[levels + (list is null ? 1 : 2)];
+        group[^1] = list ?? create;
+        group[levels] = create;
+        for (int i = levels - 1; i >= 0; i--)
+        {
+            var body = new CreateRequest(paths.ToServer(parent), [], access.For(parent, wanted: null), CreateMode.Container);
+            group[i] = new CreateParentRequest(Parents, parent, kept!.Value, body, create);
+            parent = i > 0 ? parent.Parent : parent;
+        }
+
+        return group;
     }
 
     private bool IsMissingChroot(ErrorCode error, ZnodePath path) => error == ErrorCode.NoNode && paths.IsChroot(path);

@@ -11,7 +11,7 @@ internal sealed class LostSignal
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _source = new();
-    private readonly List<CancellationTokenSource> _linked = [];
+    private readonly LinkedList<CancellationTokenSource> _linked = new();
 
     public CancellationToken Token => _source.Token;
 
@@ -37,14 +37,11 @@ internal sealed class LostSignal
         lock (_gate)
         {
             if (!_source.IsCancellationRequested)
-            {
-                _linked.Add(source);
-                return new Registration(this, source);
-            }
+                return new Registration(this, _linked.AddLast(source));
         }
 
         Cancel(source);
-        return new Registration(this, source);
+        return new Registration(this, new(source));
     }
 
     private static void Cancel(CancellationTokenSource source)
@@ -60,14 +57,14 @@ internal sealed class LostSignal
         }
     }
 
-    private void Unlink(CancellationTokenSource source)
+    private void Unlink(LinkedListNode<CancellationTokenSource> node)
     {
         lock (_gate)
-            _linked.Remove(source);
+            node.List?.Remove(node);
     }
 
-    private sealed class Registration(LostSignal signal, CancellationTokenSource source) : IDisposable
+    private sealed class Registration(LostSignal signal, LinkedListNode<CancellationTokenSource> node) : IDisposable
     {
-        public void Dispose() => signal.Unlink(source);
+        public void Dispose() => signal.Unlink(node);
     }
 }

@@ -24,27 +24,26 @@ internal sealed partial class SessionLoop
             entry.Fail(AuthenticationFailure);
     }
 
-    /// <summary>Sends a request, and optionally a second one directly after it, or queues them for the I/O thread.</summary>
-    public void Send(PendingRequest request, PendingRequest? next = null)
+    /// <summary>Sends requests together and in order, or queues them for the I/O thread.</summary>
+    public void Send(params ReadOnlySpan<PendingRequest> requests)
     {
-        request.GiveUpAt = _clock.Now + _operationTimeout;
-        next?.GiveUpAt = request.GiveUpAt;
+        TimeSpan giveUpAt = _clock.Now + _operationTimeout;
+        foreach (PendingRequest request in requests)
+            request.GiveUpAt = giveUpAt;
         if (_ioLock.IsHeldByCurrentThread)
         {
             // Internal requests keep their order: the removal of a watch must not be sent after a read that sets it again.
-            _requests.Enqueue(request);
-            if (next is not null)
-                _requests.Enqueue(next);
+            foreach (PendingRequest request in requests)
+                _requests.Enqueue(request);
         }
-        else if (_inbox.TryAdd(request, next))
+        else if (_inbox.TryAdd(requests))
         {
             SendOrWake();
         }
         else
         {
-            FailClosed(request);
-            if (next is not null)
-                FailClosed(next);
+            foreach (PendingRequest request in requests)
+                FailClosed(request);
         }
     }
 

@@ -12,8 +12,8 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     /// <summary>The <see cref="Generation"/> of the original I/O thread.</summary>
     public const int FirstGeneration = 0;
 
-    // The delete that releases a lock, and the create and the list of the next attempt, belong to one caller.
-    private const int MaxInline = 3;
+    // A lock that passes from one caller of this client to the next completes a delete, two reads and the previous caller's new create.
+    private const int MaxInline = 4;
 
     // Watchdog checks before the thread is replaced. Queuing continuations to the pool is slow only if the system is overloaded.
     private const int ChecksAllowedInline = 1;

@@ -64,17 +64,16 @@ internal sealed class RequestInbox(WakeUp wake)
             _isClosed = true;
     }
 
-    /// <summary>Adds one or two adjacent requests without waking the I/O thread. Returns false if the inbox is closed.</summary>
-    public bool TryAdd(PendingRequest request, PendingRequest? next)
+    /// <summary>Adds adjacent requests without waking the I/O thread. Returns false if the inbox is closed.</summary>
+    public bool TryAdd(ReadOnlySpan<PendingRequest> requests)
     {
         lock (_gate)
         {
             if (_isClosed)
                 return false;
 
-            _requests.Add(request);
-            if (next is not null)
-                _requests.Add(next);
+            foreach (PendingRequest request in requests)
+                _requests.Add(request);
             return true;
         }
     }

@@ -1,0 +1,52 @@
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>
+/// Creates a container directly before the create of its descendant. No caller awaits it: it often fails because the container exists, and
+/// any failure that matters also fails the descendant's create.
+/// </summary>
+internal sealed class CreateParentRequest(
+    TemporaryParents parents, ZnodePath path, ZnodePath kept, CreateRequest body, PendingRequest descendant)
+    : PendingRequest(OpCode.CreateContainer, BreakRule.OutcomeUnknown)
+{
+    public override bool IsAbandoned => descendant.IsAbandoned;
+
+    public override void WriteBody(ref JuteWriter writer) => body.Write(ref writer);
+
+    public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
+    {
+        long czxid = header.Error == ErrorCode.Ok ? Create2Response.Read(ref reader).Stat.Czxid : 0;
+        if (header.Error == ErrorCode.Unimplemented)
+            parents.ContainersUnknown = true;
+        parents.ParentAnswered(path, header.Error, czxid, kept, Environment.TickCount64);
+    }
+
+    public override void Fail(RequestFailure failure, string detail)
+    {
+        // Without a response the client cannot know who created the container, so it leaves the container to the server.
+    }
+}
+
+/// <summary>Reads a stat without a task of its own. The result is ready when a later request has completed.</summary>
+internal sealed class StatRequest(string serverPath) : PendingRequest(OpCode.Exists, BreakRule.OutcomeUnknown)
+{
+    /// <summary>The server's error code, or null if there was no response.</summary>
+    public ErrorCode? Error { get; private set; }
+
+    public ZnodeStat? Stat { get; private set; }
+
+    public override void WriteBody(ref JuteWriter writer) => new ExistsRequest(serverPath, Watch: false).Write(ref writer);
+
+    public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
+    {
+        if (header.Error == ErrorCode.Ok)
+            Stat = ExistsResponse.Read(ref reader).Stat;
+        Error = header.Error;
+    }
+
+    public override void Fail(RequestFailure failure, string detail)
+    {
+        // A later sweep reads it again.
+    }
+}

@@ -1,0 +1,146 @@
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>
+/// Deletes the empty containers that this client created for <see cref="CreateOptions.TemporaryParentsUnder"/>. It reads each one first,
+/// because a version check alone cannot tell the container from a newer znode at the same path. The requests have no spans or metrics.
+/// </summary>
+/// <param name="operations">The operations, which know the parents.</param>
+/// <param name="closing">Canceled when the client is disposed.</param>
+internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToken closing)
+{
+    private const int BatchCount = 256;
+    private const int BatchCharacters = 32 * 1024;
+
+    // A longer backlog gets more concurrent batches, so that sweeps keep up with any number of callers.
+    private const int MaxRounds = 16;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    // A delete is valid only shortly after the read that justified it, so it must not wait through an outage.
+    private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(2);
+
+    // A closing client waits this long for the first response, and then for the rest.
+    private static readonly TimeSpan FirstResponseAtClose = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SweepAtClose = TimeSpan.FromSeconds(1);
+
+    private TemporaryParents Parents => operations.Parents;
+
+    private bool IsConnected => operations.Loop.Publisher.State == SessionState.Connected;
+
+    /// <summary>Starts sweeping in the background, until no parents are left.</summary>
+    public void Start() => ThreadPool.UnsafeQueueUserWorkItem(static sweeper => _ = sweeper.RunAsync(), this, preferLocal: false);
+
+    /// <summary>Deletes the parents that are empty and that only this client has used, if a server responds promptly. Never fails.</summary>
+    public async Task SweepBeforeCloseAsync()
+    {
+        if (closing.IsCancellationRequested || !IsConnected || Parents.TakeDue(Environment.TickCount64, isClosing: true) is not [_, ..] due)
+            return;
+
+        using var timeout = new CancellationTokenSource(FirstResponseAtClose);
+        await SweepAsync(due, Environment.TickCount64, () => timeout.CancelAfter(SweepAtClose), timeout.Token);
+    }
+
+    /// <summary>Checks the parents that are due at a time, and deletes those that can go. Never fails.</summary>
+    public Task SweepAsync(long now) =>
+        IsConnected && Parents.TakeDue(now, isClosing: false) is [_, ..] due ? SweepAsync(due, now, synced: null, closing) : Task.CompletedTask;
+
+    private static IEnumerable<List<OwnedParent>> Batches(IEnumerable<OwnedParent> parents, int chrootLength)
+    {
+        List<OwnedParent> batch = [];
+        int characters = 0;
+        foreach (OwnedParent parent in parents)
+        {
+            batch.Add(parent);
+            characters += chrootLength + parent.Path.Value.Length;
+            if (batch.Count < BatchCount && characters < BatchCharacters)
+                continue;
+
+            yield return batch;
+            (batch, characters) = ([], 0);
+        }
+
+        if (batch.Count > 0)
+            yield return batch;
+    }
+
+    private async Task RunAsync()
+    {
+        do
+        {
+            await Task.Delay(Interval, closing).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            if (closing.IsCancellationRequested || operations.Loop.Ended.IsCompleted)
+                return;
+            await SweepAsync(Environment.TickCount64);
+        }
+        while (!Parents.TryEndSweeps());
+    }
+
+    private async Task SweepAsync(List<OwnedParent> due, long now, Action? synced, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // The reads are answered by one server, which may lag behind the leader.
+            await SendAsync(Requests.Sync("/", ZnodePath.Root), cancellationToken);
+            synced?.Invoke();
+
+            // The deepest level goes first, which empties the level above it.
+            foreach (IGrouping<int, OwnedParent> level in due
+                .GroupBy(static parent => parent.Path.Value.AsSpan().Count('/')).OrderByDescending(static level => level.Key))
+            {
+                List<OwnedParent>[] batches = [.. Batches(level, operations.Paths.Chroot.Length)];
+                foreach (List<OwnedParent>[] round in batches.Chunk(1 + (batches.Length / MaxRounds)))
+                    await Task.WhenAll(round.Select(batch => SweepBatchAsync(batch, now, cancellationToken)));
+            }
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The remaining parents become due again. If the client has closed, the server deletes them.
+        }
+    }
+
+    private async Task SweepBatchAsync(List<OwnedParent> batch, long now, CancellationToken cancellationToken)
+    {
+        StatRequest[] reads = [.. batch.Select(parent => new StatRequest(operations.Paths.ToServer(parent.Path)))];
+        operations.Loop.Send([.. reads]);
+        await SendAsync(Requests.Exists("/", ZnodePath.Root), cancellationToken);
+
+        List<OwnedParent> empty = [];
+        for (int i = 0; i < reads.Length; i++)
+        {
+            if (reads[i].Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.NoAuth && Parents.ShouldDelete(batch[i], reads[i].Stat, now))
+                empty.Add(batch[i]);
+        }
+
+        if (empty.Count == 0 || !IsConnected)
+            return;
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(DeleteTimeout);
+        MultiOperation[] deletes = [.. empty.Select(parent => new MultiOperation(OpCode.Delete, operations.Paths.ToServer(parent.Path), Version: 0))];
+        Reply<MultiResponse> reply = await SendAsync(new TransactionCall(new(deletes)), timeout.Token);
+        if (reply.Error != ErrorCode.Ok)
+            return;
+        if (reply.Body.Results.All(static result => result.Type != OpCode.Error))
+            empty.ForEach(Parents.Forget);
+        else
+            await Task.WhenAll(empty.Select(parent => DeleteAsync(parent, timeout.Token)));
+    }
+
+    /// <summary>Deletes one parent of a transaction that failed, for example because another of them is in use again.</summary>
+    private async Task DeleteAsync(OwnedParent parent, CancellationToken cancellationToken)
+    {
+        Reply<EmptyRecord> reply =
+            await SendAsync(Requests.Delete(operations.Paths.ToServer(parent.Path), version: 0, parent.Path, once: true), cancellationToken);
+        if (reply.Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.BadVersion or ErrorCode.NoAuth)
+            Parents.Forget(parent);
+    }
+
+    private Task<T> SendAsync<T>(AwaitedRequest<T> request, CancellationToken cancellationToken)
+    {
+        request.CancelWith(cancellationToken);
+        operations.Loop.Send(request);
+        return request.Task;
+    }
+}

@@ -1,0 +1,196 @@
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>A container that this client created and may delete.</summary>
+/// <param name="Path">Its path.</param>
+/// <param name="Czxid">The transaction that created it, which tells it from a later znode at the same path.</param>
+internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
+
+/// <summary>
+/// What the client knows about the parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>: which ones probably exist,
+/// and which ones it created and can delete. Times are in milliseconds of <see cref="Environment.TickCount64"/>.
+/// </summary>
+internal sealed class TemporaryParents
+{
+    /// <summary>How long a parent is kept after this client's last create in it. A busy lock therefore keeps its parent.</summary>
+    public const long IdleTime = 1000;
+
+    /// <summary>The same for a parent that other clients have used. Some libraries expect a parent to stay between two uses.</summary>
+    public const long SharedIdleTime = 10_000;
+
+    // A parent is assumed to exist for half the time after which a client might delete it. One that cannot be created is assumed to exist
+    // for much longer, because each denied attempt appears in the server's audit log.
+    private const long OwnTrust = IdleTime / 2;
+    private const long SharedTrust = SharedIdleTime / 2;
+    private const long DeniedTrust = 600_000;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<ZnodePath, Parent> _parents = [];
+    private volatile bool _containersUnknown;
+    private bool _isSwept;
+
+    /// <summary>Called when sweeps must start. They continue until <see cref="TryEndSweeps"/> succeeds.</summary>
+    public Action? StartSweeps { get; set; }
+
+    /// <summary>Whether a server has rejected containers as unimplemented.</summary>
+    public bool ContainersUnknown { get => _containersUnknown; set => _containersUnknown = value; }
+
+    /// <summary>Returns how many levels, from <paramref name="parent"/> upward, might not exist.</summary>
+    public int CountUncertain(ZnodePath parent, long now)
+    {
+        int count = 0;
+        lock (_gate)
+        {
+            for (; !parent.IsRoot && !(_parents.TryGetValue(parent, out Parent? known) && known.IsTrusted(now)); parent = parent.Parent)
+                count++;
+        }
+
+        return count;
+    }
+
+    /// <summary>Records the response to the create of a parent. Only those strictly under <paramref name="kept"/> can be deleted.</summary>
+    public void ParentAnswered(ZnodePath path, ErrorCode error, long czxid, ZnodePath kept, long now)
+    {
+        lock (_gate)
+        {
+            if (error == ErrorCode.Ok)
+            {
+                Use(path.Parent, now)?.Creates += 1;
+                _parents.Remove(path);
+                Use(path, now)?.Czxid = path != kept && path.IsAtOrBelow(kept) ? czxid : 0;
+            }
+            else if (error == ErrorCode.NodeExists)
+            {
+                Use(path.Parent, now);
+            }
+            else if (error == ErrorCode.NoAuth)
+            {
+                Use(path, now)?.IsDenied = true;
+            }
+        }
+    }
+
+    /// <summary>Records the response to the create of a child of <paramref name="parent"/>.</summary>
+    public void ChildAnswered(ZnodePath parent, ErrorCode error, long now)
+    {
+        lock (_gate)
+        {
+            if (error == ErrorCode.Ok)
+                Use(parent, now)?.Creates += 1;
+            else if (error == ErrorCode.NoNode && _parents.TryGetValue(parent, out Parent? gone) && gone.Czxid == 0)
+                _parents.Remove(parent);
+        }
+    }
+
+    /// <summary>Returns the parents to check now, and forgets outdated ones. A parent that stays is returned less and less often.</summary>
+    /// <param name="now">The time.</param>
+    /// <param name="isClosing">Whether the client is closing, so that no parent is worth keeping for its next use.</param>
+    public List<OwnedParent> TakeDue(long now, bool isClosing)
+    {
+        List<OwnedParent> due = [];
+        lock (_gate)
+        {
+            foreach ((ZnodePath path, Parent parent) in _parents)
+            {
+                if (parent.Czxid == 0)
+                {
+                    if (!parent.IsTrusted(now))
+                        _parents.Remove(path);
+                }
+                else if (isClosing || (now >= parent.CheckAt && now - parent.UsedAt >= IdleTime))
+                {
+                    parent.CheckAt = now + Math.Min(now - parent.UsedAt, SharedIdleTime);
+                    due.Add(new(path, parent.Czxid));
+                }
+            }
+        }
+
+        return due;
+    }
+
+    /// <summary>Decides from a fresh stat, which is null if the znode is gone, whether to delete a parent.</summary>
+    public bool ShouldDelete(OwnedParent owned, ZnodeStat? stat, long now)
+    {
+        // A znode that was replaced, or that was given data or another ACL, is no longer only a parent of this client's.
+        if (stat is not { Version: 0, Aversion: 0 } current || current.Czxid != owned.Czxid)
+        {
+            Forget(owned);
+            return false;
+        }
+
+        lock (_gate)
+        {
+            if (current.NumChildren > 0 || !_parents.TryGetValue(owned.Path, out Parent? parent) || parent.Czxid != owned.Czxid)
+                return false;
+
+            // The child version counts creates and deletes, so it shows whether any other client has created a child.
+            if (current.Cversion == 2 * parent.Creates)
+                return true;
+            if (current.Cversion != parent.SeenCversion)
+                (parent.SeenCversion, parent.SeenAt) = (current.Cversion, now);
+            parent.CheckAt = parent.SeenAt + SharedIdleTime;
+            return now >= parent.CheckAt;
+        }
+    }
+
+    /// <summary>Forgets a parent that is gone or must stay. Its own parent may be empty now, so the next sweep checks that.</summary>
+    public void Forget(OwnedParent owned)
+    {
+        lock (_gate)
+        {
+            if (_parents.TryGetValue(owned.Path, out Parent? parent) && parent.Czxid == owned.Czxid)
+                _parents.Remove(owned.Path);
+            if (_parents.TryGetValue(owned.Path.Parent, out Parent? above))
+                above.CheckAt = 0;
+        }
+    }
+
+    /// <summary>Returns true, and releases the table's memory, if no parent is left to check or forget.</summary>
+    public bool TryEndSweeps()
+    {
+        lock (_gate)
+        {
+            if (_parents.Count > 0)
+                return false;
+
+            _parents.TrimExcess();
+            _isSwept = false;
+            return true;
+        }
+    }
+
+    private Parent? Use(ZnodePath path, long now)
+    {
+        if (path.IsRoot)
+            return null;
+        if (!_parents.TryGetValue(path, out Parent? parent))
+            _parents.Add(path, parent = new());
+        (parent.UsedAt, parent.CheckAt) = (now, 0);
+        if (!_isSwept)
+            StartSweeps?.Invoke();
+        _isSwept = true;
+        return parent;
+    }
+
+    private sealed class Parent
+    {
+        /// <summary>Zero if this client must not delete it.</summary>
+        public long Czxid { get; set; }
+
+        /// <summary>The number of children that this client has created.</summary>
+        public int Creates { get; set; }
+
+        public bool IsDenied { get; set; }
+
+        public long UsedAt { get; set; }
+
+        public long CheckAt { get; set; }
+
+        public int SeenCversion { get; set; } = -1;
+
+        public long SeenAt { get; set; }
+
+        public bool IsTrusted(long now) => now - UsedAt < (Czxid != 0 ? OwnTrust : IsDenied ? DeniedTrust : SharedTrust);
+    }
+}
