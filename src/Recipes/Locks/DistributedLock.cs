@@ -12,7 +12,7 @@ internal sealed class DistributedLock : IDistributedLock
     public DistributedLock(RecipeContext context, string name, ZnodePath path, LockOptions options)
     {
         Name = name;
-        var queue = new ContenderQueue(context, path, QueueRules.Mutex(options.Naming));
+        var queue = new ContenderQueue(context, path, QueueRules.Mutex(options.Naming)) { TemporaryParentsUnder = options.TemporaryParentsOf(path) };
         _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(), options.Policy);
     }
 

@@ -17,9 +17,11 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
         Name = name;
         QueueRules rules = QueueRules.ReaderWriter(options.Naming);
         ContenderIdentity identity = options.ToIdentity();
-        var readers = new ContenderQueue(context, path, rules, rules.Kinds[0]);
+        ZnodePath? kept = options.TemporaryParentsOf(path);
+        var readers = new ContenderQueue(context, path, rules, rules.Kinds[0]) { TemporaryParentsUnder = kept };
+        var writers = new ContenderQueue(context, path, rules, rules.Kinds[1]) { TemporaryParentsUnder = kept };
         _read = new(context, readers, RecipeNames.ReadLock, identity, options.Policy);
-        _write = new(context, new(context, path, rules, rules.Kinds[1]), RecipeNames.WriteLock, identity, options.Policy);
+        _write = new(context, writers, RecipeNames.WriteLock, identity, options.Policy);
         _downgrade = new(context, readers, options.Policy);
     }
 

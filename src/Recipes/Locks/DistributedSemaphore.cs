@@ -31,8 +31,11 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         Name = name;
         MaxCount = maxCount;
         ContenderIdentity identity = options.ToIdentity();
-        _door = new(context, new(context, path / "locks", QueueRules.Mutex()), RecipeNames.SemaphoreDoor, identity, options.Policy);
-        _leases = new(context, new(context, path / "leases", QueueRules.Leases(maxCount)), RecipeNames.Semaphore, identity, options.Policy);
+        ZnodePath? kept = options.TemporaryParentsOf(path);
+        var door = new ContenderQueue(context, path / "locks", QueueRules.Mutex()) { TemporaryParentsUnder = kept };
+        var leases = new ContenderQueue(context, path / "leases", QueueRules.Leases(maxCount)) { TemporaryParentsUnder = kept };
+        _door = new(context, door, RecipeNames.SemaphoreDoor, identity, options.Policy);
+        _leases = new(context, leases, RecipeNames.Semaphore, identity, options.Policy);
     }
 
     public string Name { get; }

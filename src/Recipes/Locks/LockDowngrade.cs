@@ -55,7 +55,8 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
     {
         // A name that was never used: what an attempt without an answer may have created is deleted by it.
         string name = $"_c_{Guid.NewGuid():D}-{readers.Kind.BaseName}{write.Contender.Sequence:D10}";
-        Contender contender = write.Contender with { Path = readers.Path / name };
+        Contender contender = write.Contender with { Path = readers.Path / name, Waiter = null };
+        write.Contender.Waiter?.BeginDowngrade();
         Hold? read = null;
         try
         {

@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Recipes;
 
 /// <summary>Provides options for the locks of a client.</summary>
@@ -22,12 +24,38 @@ public sealed class LockOptions
     /// </summary>
     public ContenderNaming Naming { get; set; }
 
+    /// <summary>Whether the lock belongs to another recipe, whose few fixed parents are left to the server.</summary>
+    private bool IsPart { get; init; }
+
     /// <summary>
     /// The same for a lock that is part of another recipe: no other locks are on its path, and transactions are guarded by it, which not
     /// every naming allows.
     /// </summary>
     /// <returns>Options with Curator's names.</returns>
-    internal LockOptions AsPart() => new() { Identity = Identity, Policy = Policy };
+    internal LockOptions AsPart() => new() { Identity = Identity, Policy = Policy, IsPart = true };
+
+    /// <summary>Returns the path under which the client deletes the empty parents that it created for a lock.</summary>
+    /// <param name="path">The path of the lock.</param>
+    /// <returns>The base path if the lock is in it. For other locks, the first level of the path serves as the base.</returns>
+    internal ZnodePath? TemporaryParentsOf(ZnodePath path)
+    {
+        if (IsPart)
+            return default;
+
+        if (ZnodePath.Violation(BasePath) is null)
+        {
+            ZnodePath basePath = BasePath;
+            if (path.IsAtOrBelow(basePath))
+                return basePath;
+
+            // The znode of a lock above the base path leads to it, so it stays too.
+            if (basePath.IsAtOrBelow(path))
+                return path;
+        }
+
+        int slash = path.Value.IndexOf('/', 1);
+        return slash < 0 ? ZnodePath.Root : new ZnodePath(path.Value[..slash]);
+    }
 
     /// <summary>What a contender's znode says.</summary>
     /// <returns>The identity.</returns>

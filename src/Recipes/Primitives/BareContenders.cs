@@ -13,22 +13,16 @@ internal sealed class BareContenders(RecipeContext context)
 {
     private const int MostAttempts = 5;
 
-    private static readonly CreateOptions Bare = new()
-    {
-        Kind = CreateKind.EphemeralSequential,
-        CreateParents = true,
-        ListSiblings = true,
-    };
-
     private static readonly CreateOptions Placeholder = new() { Kind = CreateKind.EphemeralSequential, SurviveLostReply = true };
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
     /// <summary>Creates a contender. If this throws, no znode stays behind.</summary>
     /// <param name="path">The path without the number.</param>
     /// <param name="data">The data; ends with a mark that no other contender has.</param>
+    /// <param name="options">The options of the create.</param>
     /// <param name="cancellationToken">Cancels.</param>
     /// <returns>The znode.</returns>
-    public async Task<Znode> CreateAsync(ZnodePath path, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    public async Task<Znode> CreateAsync(ZnodePath path, ReadOnlyMemory<byte> data, CreateOptions options, CancellationToken cancellationToken)
     {
         await Departures.WaitAsync(context.Client, path.Parent, cancellationToken);
         bool mayExist = false;
@@ -51,7 +45,7 @@ internal sealed class BareContenders(RecipeContext context)
                     try
                     {
                         mayExist = true;
-                        return await context.Client.CreateAsync(path, data, Bare, cancellationToken);
+                        return await context.Client.CreateAsync(path, data, options, cancellationToken);
                     }
                     catch (CoordinationException e) when (e is ConnectionUnavailableException || Patience.IsRefusal(e))
                     {

@@ -9,7 +9,11 @@ namespace Coordination.Recipes;
 /// <param name="Czxid">The transaction that created it; of a reader that a writer has become, the one that created the writer.</param>
 /// <param name="Owner">The session that owns it.</param>
 /// <param name="Data">What it says about its owner.</param>
-internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long Owner, ReadOnlyMemory<byte> Data);
+internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long Owner, ReadOnlyMemory<byte> Data)
+{
+    /// <summary>Its place among the contenders of the same client, or null if it takes no part in that queue.</summary>
+    public LocalWaiter? Waiter { get; init; }
+}
 
 /// <summary>A contender that has just entered its queue.</summary>
 /// <param name="Contender">The contender.</param>

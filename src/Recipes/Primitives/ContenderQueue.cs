@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// A queue of ephemeral sequential znodes under one path, in Curator's layout. The first contender is the holder. Each of the others
-/// watches only the nearest contender that blocks it.
+/// waits only for the nearest contender that blocks it: in the process if that belongs to the same client, and otherwise with a watch.
 /// </summary>
 /// <param name="context">What recipes work with.</param>
 /// <param name="path">The parent; created as a container when the first contender enters.</param>
@@ -14,17 +14,8 @@ namespace Coordination.Recipes;
 /// <param name="kind">As what to enter.</param>
 internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
-    private static readonly CreateOptions Protected = new()
-    {
-        Kind = CreateKind.EphemeralSequential,
-        CreateParents = true,
-        SurviveLostReply = true,
-        ListSiblings = true,
-    };
-
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
-    private readonly BareContenders _bare = new(context);
     private readonly ZnodePath _unnumbered = path / kind.BaseName;
 
     /// <summary>A queue of one kind of contenders.</summary>
@@ -39,49 +30,70 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>The parent.</summary>
     public ZnodePath Path { get; } = path;
 
+    /// <summary>The path under which the client deletes the empty parents that it created. Null leaves them to the server.</summary>
+    public ZnodePath? TemporaryParentsUnder { get; init; }
+
     /// <summary>Whether names are a number and nothing more, and may return.</summary>
     public bool BareNames => rules.BareNames;
 
     /// <summary>Operations for callers that are not in the queue.</summary>
     public QueueInspector Inspector => new(context.Client, Path, rules);
 
+    /// <summary>Finds the positions of this queue's contenders.</summary>
+    public QueueObserver Observer { get; } = new(context, path, rules, kind);
+
     /// <summary>As what contenders enter.</summary>
     public ContenderKind Kind { get; } = kind;
 
     /// <summary>
-    /// Creates a contender. If this throws, no znode stays behind. The first look at the queue comes with it, for one round trip.
+    /// Creates a contender. If this throws, no znode stays behind. If the lock may be free, the queue is listed in the same round trip.
     /// </summary>
     /// <param name="data">The contender's data; Java peers fail on null, so it is at worst empty.</param>
     /// <param name="cancellationToken">Cancels.</param>
     /// <returns>The contender, and the queue if it could be read.</returns>
     public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
-        Znode znode;
+        LocalWaiter? waiter = rules.Places == 1 ? LocalQueues.Of(context.Client).Enter(Path, Kind) : null;
+        Contender? contender = null;
         try
         {
             if (BareNames)
                 data = ContenderIdentity.Mark(data);
-            znode = BareNames
-                ? await _bare.CreateAsync(_unnumbered, data, cancellationToken)
-                : await context.Client.CreateAsync(_unnumbered, data, Protected, cancellationToken);
+            CreateOptions options = new()
+            {
+                Kind = CreateKind.EphemeralSequential,
+                CreateParents = true,
+                TemporaryParentsUnder = TemporaryParentsUnder,
+                SurviveLostReply = !BareNames,
+                ListSiblings = waiter?.ListsOnEntry ?? true,
+            };
+            Znode znode = BareNames
+                ? await new BareContenders(context).CreateAsync(_unnumbered, data, options, cancellationToken)
+                : await context.Client.CreateAsync(_unnumbered, data, options, cancellationToken);
+
+            bool numbered = ContenderName.TryGetSequence(znode.Path.Name, Kind.BaseName, out int sequence);
+            contender = new(znode.Path, sequence, znode.Stat.Czxid, znode.Stat.EphemeralOwner, data) { Waiter = waiter };
+            if (!numbered || sequence is < 0 or int.MaxValue)
+            {
+                Abandon(contender);
+                throw new SequenceExhaustedException(Path);
+            }
+
+            if (sequence > ContenderName.SequenceWarning)
+                context.Logger.SequenceRunsOut(Path, sequence);
+            waiter?.Join(contender);
+            return new(contender, znode.Siblings is { } siblings ? Observer.Read(siblings, contender, Observer.NewReader()) : null);
         }
         catch (ZnodeExistsException)
         {
             // The name carries an id of its own, so no other znode can have it: this is how our server says that there are no more numbers.
             throw new SequenceExhaustedException(Path);
         }
-
-        bool numbered = ContenderName.TryGetSequence(znode.Path.Name, Kind.BaseName, out int sequence);
-        var contender = new Contender(znode.Path, sequence, znode.Stat.Czxid, znode.Stat.EphemeralOwner, data);
-        if (!numbered || sequence is < 0 or int.MaxValue)
+        finally
         {
-            Abandon(contender);
-            throw new SequenceExhaustedException(Path);
+            if (contender is null)
+                waiter?.Leave();
         }
-
-        if (sequence > ContenderName.SequenceWarning)
-            context.Logger.SequenceRunsOut(Path, sequence);
-        return new(contender, znode.Siblings is { } siblings ? LookAt(siblings, contender, NewReader()) : null);
     }
 
     /// <summary>
@@ -98,7 +110,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     {
         Contender contender = arrival.Contender;
         QueueLook? known = arrival.Look;
-        ContenderReader reader = NewReader();
+        ContenderReader reader = Observer.NewReader();
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -107,12 +119,16 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 
             try
             {
-                QueueLook look = known ?? LookAt(await context.Client.GetChildrenAsync(Path, cancellationToken), contender, reader);
+                QueueLook look = known ?? await NextLookAsync(contender, reader, limit, acquisition, cancellationToken);
                 known = null;
                 if (!look.Place.IsPresent || !IsOwned(contender))
                     return Turn.Gone;
                 if (look.Place.Ahead < rules.Places)
+                {
+                    contender.Waiter?.ReachedFront();
                     return await StandsAsync(contender, cancellationToken) ? Turn.First : Turn.Gone;
+                }
+
                 if (!await reader.CheckAsync(look.Unverified, cancellationToken))
                 {
                     // There may be thousands of nested locks, so find them all at once.
@@ -121,11 +137,12 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                     continue;
                 }
 
-                if (acquisition.WantsHolder)
-                    acquisition.WaitsFor(await IdentityAsync(look.First!, cancellationToken));
+                if (acquisition.WantsHolder && look.First is { } first)
+                    acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
                 if (limit.IsOver)
                     return Turn.Behind;
-                await limit.WaitAsync(token => WaitForLeaverAsync(contender, look, token), cancellationToken);
+                if (contender.Waiter?.Predecessor is null)
+                    await limit.WaitAsync(token => WaitForLeaverAsync(contender, look, token), cancellationToken);
             }
             catch (Exception e) when (e is ZnodeNotFoundException or SessionLostException)
             {
@@ -140,52 +157,15 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         }
     }
 
-    /// <summary>
-    /// Tells how many have to leave before it is a contender's turn, whenever that changes. Costs a read for every change of the queue.
-    /// </summary>
-    /// <param name="contender">Who waits.</param>
-    /// <param name="position">Is told.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>Completes when it is cancelled or the contender is gone.</returns>
-    public async Task FollowPositionAsync(Contender contender, IProgress<int> position, CancellationToken cancellationToken)
-    {
-        int last = -1;
-        ContenderReader reader = NewReader();
-        HashSet<string> seen = new(StringComparer.Ordinal);
-        await foreach (ChildrenView view in context.Client.WatchChildrenAsync(Path, cancellationToken))
-        {
-            if (view is not { Freshness: not Freshness.Suspended, Current: { } children })
-                continue;
-
-            IEnumerable<string> unseen = reader.Read(children.Names).Names.Where(name => !ContenderName.IsProtected(name) && seen.Add(name));
-            await reader.CheckAsync([.. unseen], cancellationToken);
-            ContenderPlace place = reader.Read(children.Names).Find(contender.Path.Name, contender.Sequence, Kind);
-            int leavers = Math.Max(0, place.Ahead - rules.Places + 1);
-            if (place.IsPresent && leavers != last)
-                position.Report(last = leavers);
-        }
-    }
-
     /// <summary>Deletes a contender and waits for it. Never throws: what could not be confirmed goes on in the client.</summary>
     /// <param name="contender">Who leaves.</param>
     /// <returns>A task.</returns>
-    public async Task LeaveAsync(Contender contender)
+    public Task LeaveAsync(Contender contender)
     {
-        try
-        {
-            if (BareNames)
-                await _bare.DeleteAsync(contender.Path, contender.Czxid);
-            else
-                await context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None);
-        }
-        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
-        {
-            context.Logger.ReleaseUnconfirmed(contender.Path, e);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The client is closed: the end of its session deletes the znode.
-        }
+        // The next waiter's reads follow the delete in the same round trip.
+        Task deleting = DeleteAsync(contender);
+        contender.Waiter?.Leave();
+        return deleting;
     }
 
     /// <summary>Deletes a contender without waiting: after a cancellation, a timeout, a failure.</summary>
@@ -207,6 +187,41 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <returns>Whether it is.</returns>
     public async ValueTask<bool> StandsAsync(Contender contender, CancellationToken cancellationToken) =>
         !BareNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
+
+    private async Task DeleteAsync(Contender contender)
+    {
+        try
+        {
+            if (BareNames)
+                await new BareContenders(context).DeleteAsync(contender.Path, contender.Czxid);
+            else
+                await context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None);
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        {
+            context.Logger.ReleaseUnconfirmed(contender.Path, e);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The client is closed: the end of its session deletes the znode.
+        }
+    }
+
+    /// <summary>Reads the queue, after waiting for the contenders of the same client that are ahead.</summary>
+    private async Task<QueueLook> NextLookAsync(
+        Contender contender, ContenderReader reader, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
+    {
+        if (contender.Waiter is not { Predecessor: not null } waiter || limit.IsOver)
+            return await Observer.LookAsync(contender, reader, cancellationToken);
+
+        if (acquisition.WantsHolder && waiter.Queue.First is { } first)
+            acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
+        await waiter.WaitAsync(limit.Elapsed, cancellationToken);
+
+        // This runs inside the predecessor's release or a token's cancellation. The caller's code must not continue there.
+        return await Observer.LookAsync(contender, reader, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
+    }
 
     private async Task<string?> IdentityAsync(string name, CancellationToken cancellationToken)
     {
@@ -243,21 +258,5 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         {
             // The caller's next check finds the session lost.
         }
-    }
-
-    private ContenderReader NewReader() => new(context.Client, Path, rules);
-
-    private QueueLook LookAt(ZnodeChildren children, Contender contender, ContenderReader reader)
-    {
-        QueueSnapshot queue = reader.Read(children.Names);
-        if (queue.Foreign is { } foreign)
-            context.ForeignChildren.Check(Path, foreign);
-
-        // A lock checks its nearest blocker. A semaphore is blocked by all leases, so it checks only those with unusual names.
-        ContenderPlace place = queue.Find(contender.Path.Name, contender.Sequence, Kind);
-        string[] unverified = [];
-        if (place.Ahead >= rules.Places)
-            unverified = rules.Places == 1 ? [place.Nearest!] : [.. queue.Names.Where(static name => !ContenderName.IsProtected(name))];
-        return new(place, queue.First, children.Stat.Pzxid, unverified);
     }
 }

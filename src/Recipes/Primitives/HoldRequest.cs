@@ -134,7 +134,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     {
         try
         {
-            await Queue.FollowPositionAsync(contender, position, cancellationToken);
+            await Queue.Observer.FollowPositionAsync(contender, position, cancellationToken);
         }
         catch (OperationCanceledException)
         {

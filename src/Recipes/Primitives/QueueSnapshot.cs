@@ -38,6 +38,9 @@ internal sealed class QueueSnapshot
     /// <summary>The names of the contenders, in any order.</summary>
     public IEnumerable<string> Names => _entries.Select(static entry => entry.Name);
 
+    /// <summary>The contenders, in any order.</summary>
+    public IReadOnlyList<QueueEntry> Entries => _entries;
+
     /// <summary>The children that are not named like contenders; null if there are none.</summary>
     public IReadOnlyList<string>? Foreign => _foreign;
 

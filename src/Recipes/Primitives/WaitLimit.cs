@@ -47,6 +47,9 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>Whether the timeout has elapsed, so that the caller must not wait for another client again.</summary>
     public bool IsOver => _elapsed is { IsCancellationRequested: true };
 
+    /// <summary>Canceled when the timeout elapses.</summary>
+    public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
+
     // A mock of the client returns zero.
     private TimeSpan OperationTimeout =>
         _context!.Client.OperationTimeout is { Ticks: > 0 } timeout ? timeout : new CoordinationOptions().OperationTimeout;

@@ -1,0 +1,128 @@
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// The contenders of one kind that one client has at one path, in the order of their creates. Only the first of them reads or watches
+/// znodes, and the others wait in the process. This queue decides when a waiter asks the server. It never decides who holds the lock.
+/// </summary>
+internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
+{
+    private readonly Lock _gate = new();
+    private readonly LinkedList<LocalWaiter> _waiters = new();
+    private SharedListing? _listing;
+    private TaskCompletionSource? _listed;
+    private int _listings;
+    private long _clock;
+    private volatile int _users;
+    private volatile string? _first;
+
+    public ZnodePath Path => path;
+
+    public ContenderKind Kind => kind;
+
+    /// <summary>The number of callers, including those whose create is in flight. <see cref="LocalQueues"/> changes it.</summary>
+    public int Users { get => _users; set => _users = value; }
+
+    /// <summary>Whether a listing is worth keeping for other callers.</summary>
+    public bool IsShared => Users > 1;
+
+    /// <summary>The name of the contender that was last seen at the front. It is used only for traces.</summary>
+    public string? First { get => _first; set => _first = value; }
+
+    /// <summary>Adds a waiter whose znode exists, and returns its <see cref="LocalWaiter.JoinedAt"/>.</summary>
+    public long Add(LinkedListNode<LocalWaiter> node, long czxid)
+    {
+        lock (_gate)
+        {
+            // Responses arrive in order, but their continuations can overtake each other.
+            LinkedListNode<LocalWaiter>? before = _waiters.Last;
+            while (before is not null && before.Value.Contender!.Czxid > czxid)
+                before = before.Previous;
+            if (before is null)
+                _waiters.AddFirst(node);
+            else
+                _waiters.AddAfter(before, node);
+            return ++_clock;
+        }
+    }
+
+    /// <summary>Removes a waiter, and returns the one that has become the first because of that.</summary>
+    public LocalWaiter? Remove(LinkedListNode<LocalWaiter> node)
+    {
+        LocalWaiter? next = null;
+        lock (_gate)
+        {
+            if (node.List is not null)
+            {
+                next = node.Previous is null ? node.Next?.Value : null;
+                _waiters.Remove(node);
+                if (!node.Value.MayDowngrade)
+                    _listing?.NeverDowngrades(node.Value.Contender!);
+            }
+        }
+
+        owner.Exit(this);
+        return next;
+    }
+
+    public Contender? PredecessorOf(LinkedListNode<LocalWaiter> node)
+    {
+        lock (_gate)
+            return node.Previous?.Value.Contender;
+    }
+
+    /// <summary>Returns a listing in flight that is worth waiting for, or null.</summary>
+    public Task? PendingListingFor(LocalWaiter waiter)
+    {
+        lock (_gate)
+        {
+            return _listings == 0 || _listing?.Stamp > waiter.JoinedAt
+                ? null
+                : (_listed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
+    /// <summary>Returns the blockers of a waiter in the shared listing, or null if the waiter needs a new listing.</summary>
+    public (SharedListing Listing, List<int> Blockers)? BlockersOf(LocalWaiter waiter)
+    {
+        lock (_gate)
+            return _listing?.Stamp > waiter.JoinedAt && _listing.Ahead(waiter.Contender!.Sequence) is { } ahead ? (_listing, ahead) : null;
+    }
+
+    /// <inheritdoc cref="SharedListing.TryRemove"/>
+    public bool TryRemove(SharedListing listing, int index)
+    {
+        lock (_gate)
+            return listing.TryRemove(index);
+    }
+
+    /// <summary>Announces a listing and returns its stamp. <see cref="EndListing"/> must follow.</summary>
+    public long BeginListing()
+    {
+        lock (_gate)
+        {
+            _listings++;
+            return ++_clock;
+        }
+    }
+
+    public void Share(SharedListing? listing)
+    {
+        lock (_gate)
+        {
+            if (listing?.Stamp > (_listing?.Stamp ?? 0))
+                _listing = listing;
+        }
+    }
+
+    public void EndListing()
+    {
+        lock (_gate)
+        {
+            _listings--;
+            _listed?.SetResult();
+            _listed = null;
+        }
+    }
+}

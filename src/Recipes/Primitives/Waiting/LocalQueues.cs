@@ -1,0 +1,37 @@
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The <see cref="LocalQueue"/> objects of one client. Each exists only while it has waiters.</summary>
+internal sealed class LocalQueues
+{
+    private static readonly ConditionalWeakTable<ICoordinationClient, LocalQueues> OfClients = [];
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(ZnodePath Path, ContenderKind Kind), LocalQueue> _queues = [];
+
+    public static LocalQueues Of(ICoordinationClient client) => OfClients.GetValue(client, static _ => new());
+
+    /// <summary>Adds a caller that is about to create its znode. It must call <see cref="LocalWaiter.Leave"/> in the end.</summary>
+    public LocalWaiter Enter(ZnodePath path, ContenderKind kind)
+    {
+        lock (_gate)
+        {
+            if (!_queues.TryGetValue((path, kind), out LocalQueue? queue))
+                _queues.Add((path, kind), queue = new(this, path, kind));
+            return new(queue, othersPresent: queue.Users++);
+        }
+    }
+
+    /// <summary>Removes a caller, and the queue with its last one.</summary>
+    public void Exit(LocalQueue queue)
+    {
+        lock (_gate)
+        {
+            if (--queue.Users == 0)
+                _queues.Remove((queue.Path, queue.Kind));
+        }
+    }
+}

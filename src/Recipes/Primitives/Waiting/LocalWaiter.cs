@@ -1,0 +1,97 @@
+namespace Coordination.Recipes;
+
+/// <summary>
+/// One contender in a <see cref="LocalQueue"/>. It stays there while later contenders of its kind have to wait: until it leaves, or in the
+/// case of a reader until no writer is ahead of it.
+/// </summary>
+internal sealed class LocalWaiter
+{
+    // Readers list with their create, which keeps a free read lock at one round trip. In a larger crowd they share a listing instead.
+    private const int MaxReadersListing = 64;
+
+    private readonly LinkedListNode<LocalWaiter> _node;
+    private TaskCompletionSource? _signal;
+    private bool _mayDowngrade;
+    private bool _hasLeft;
+
+    public LocalWaiter(LocalQueue queue, int othersPresent)
+    {
+        _node = new(this);
+        Queue = queue;
+        ListsOnEntry = othersPresent < (queue.Kind.BlocksItself ? 1 : MaxReadersListing);
+    }
+
+    public LocalQueue Queue { get; }
+
+    /// <summary>Whether to list the queue in the round trip of the create.</summary>
+    public bool ListsOnEntry { get; }
+
+    /// <summary>The contender, after <see cref="Join"/>.</summary>
+    public Contender? Contender { get; private set; }
+
+    /// <summary>When the response to the create had arrived, on the queue's logical clock.</summary>
+    public long JoinedAt { get; private set; }
+
+    /// <summary>Whether the holder has tried to downgrade, so that a reader may have its sequence number.</summary>
+    public bool MayDowngrade => Volatile.Read(ref _mayDowngrade);
+
+    /// <summary>The nearest earlier contender in the local queue, or null.</summary>
+    public Contender? Predecessor => Queue.PredecessorOf(_node);
+
+    public void Join(Contender contender)
+    {
+        Contender = contender;
+        JoinedAt = Queue.Add(_node, contender.Czxid);
+    }
+
+    /// <summary>
+    /// Waits until no predecessor is left or a token is canceled, and never fails. It continues on the thread that ends the wait, so that
+    /// the waiter's reads go out together with the predecessor's delete.
+    /// </summary>
+    public async Task WaitAsync(CancellationToken elapsed, CancellationToken cancellationToken)
+    {
+        var signal = new TaskCompletionSource(TaskCreationOptions.None);
+
+        // Either the predecessor sees the signal, or this waiter sees that the predecessor has left.
+        Interlocked.Exchange(ref _signal, signal);
+        if (Predecessor is null)
+            return;
+
+        CancellationTokenRegistration onElapsed = elapsed.UnsafeRegister(Wake, this);
+        CancellationTokenRegistration onCanceled = cancellationToken.UnsafeRegister(Wake, this);
+        await signal.Task;
+        onElapsed.Unregister();
+        onCanceled.Unregister();
+    }
+
+    /// <summary>Records that no blocker is ahead.</summary>
+    public void ReachedFront()
+    {
+        Queue.First = Contender!.Path.Name;
+        if (!Queue.Kind.BlocksItself)
+            LetNextReaderLook();
+    }
+
+    /// <summary>Leaves the local queue as a reader. The next one continues on the thread pool, because there can be thousands.</summary>
+    public void LetNextReaderLook()
+    {
+        if (Remove() is { } next)
+            ThreadPool.UnsafeQueueUserWorkItem(static waiter => Wake(waiter), next, preferLocal: false);
+    }
+
+    /// <summary>Call this before a downgrade checks that the lock is held. A release then either sees it or fails that check.</summary>
+    public void BeginDowngrade() => Interlocked.Exchange(ref _mayDowngrade, true);
+
+    /// <summary>Leaves the local queue. Further calls do nothing.</summary>
+    public void Leave()
+    {
+        if (!Queue.Kind.BlocksItself)
+            LetNextReaderLook();
+        else if (Remove() is { } next)
+            Wake(next);
+    }
+
+    private static void Wake(object? waiter) => Volatile.Read(ref ((LocalWaiter)waiter!)._signal)?.TrySetResult();
+
+    private LocalWaiter? Remove() => Interlocked.Exchange(ref _hasLeft, true) ? null : Queue.Remove(_node);
+}

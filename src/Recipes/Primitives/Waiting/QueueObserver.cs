@@ -1,0 +1,151 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Finds a contender's position. A short queue is listed each time. For a long one, the waiters of a client share a listing and read only
+/// the znodes that were ahead of them in it, so that the total work is linear.
+/// </summary>
+/// <remarks>
+/// A contender is first only if the server has said so: a listing made after its create shows no blocker, or each blocker in such a listing
+/// was found absent and its own znode was then found present.
+/// </remarks>
+internal sealed class QueueObserver(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
+{
+    /// <summary>Creates the reader for one call.</summary>
+    public ContenderReader NewReader() => new(context.Client, path, rules);
+
+    /// <summary>Asks the server for a contender's position.</summary>
+    public async Task<QueueLook> LookAsync(Contender contender, ContenderReader reader, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+
+        // The waiters of a lost session leave one after another, so none of them may wait for a connection here.
+        SessionInfo session = context.Client.Session;
+        if (session.Id != contender.Owner || session.Lost.IsCancellationRequested)
+            return new(default, First: null, ChangedBy: 0, Unverified: []);
+        if (contender.Waiter is not { } waiter)
+            return Read(await context.Client.GetChildrenAsync(path, cancellationToken), contender, reader);
+
+        try
+        {
+            if (kind.BlocksItself && waiter.Predecessor is { } ahead && ahead.Sequence < contender.Sequence
+                && await IsPresentAsync(ahead, cancellationToken))
+            {
+                return new(new(IsPresent: true, Ahead: 1, ahead.Path.Name), waiter.Queue.First, ChangedBy: 0, Unverified: []);
+            }
+
+            // Many waiters can time out at once. The first one's listing serves the others.
+            while (waiter.Queue.PendingListingFor(waiter) is { } pending)
+                await pending.WaitAsync(cancellationToken);
+            if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
+                && await ProbeAsync(contender, listing, blockers, reader, cancellationToken) is { } look)
+            {
+                return look;
+            }
+        }
+        catch (AccessDeniedException)
+        {
+            // A listing needs no permission on the contenders.
+        }
+
+        long stamp = waiter.Queue.BeginListing();
+        try
+        {
+            return Read(await context.Client.GetChildrenAsync(path, cancellationToken), contender, reader, stamp);
+        }
+        finally
+        {
+            waiter.Queue.EndListing();
+        }
+    }
+
+    /// <summary>Finds a contender in a listing.</summary>
+    /// <param name="children">The listing.</param>
+    /// <param name="contender">The contender.</param>
+    /// <param name="reader">Knows the nested locks.</param>
+    /// <param name="stamp">The result of <see cref="LocalQueue.BeginListing"/> if other waiters can use the listing; otherwise 0.</param>
+    public QueueLook Read(ZnodeChildren children, Contender contender, ContenderReader reader, long stamp = 0)
+    {
+        QueueSnapshot queue = reader.Read(children.Names);
+        if (queue.Foreign is { } foreign)
+            context.ForeignChildren.Check(path, foreign);
+        string? first = queue.First;
+        if (contender.Waiter is { Queue: var local })
+        {
+            local.First = first;
+            if (stamp > 0 && local.IsShared)
+                local.Share(SharedListing.TryCreate(queue, kind, rules.DowngradeBlocks(kind), stamp));
+        }
+
+        // A lock checks its nearest blocker. A semaphore is blocked by all leases, so it checks only those with unusual names.
+        ContenderPlace place = queue.Find(contender.Path.Name, contender.Sequence, kind);
+        string[] unverified = [];
+        if (place.Ahead >= rules.Places)
+            unverified = rules.Places == 1 ? [place.Nearest!] : [.. queue.Names.Where(static name => !ContenderName.IsProtected(name))];
+        return new(place, first, children.Stat.Pzxid, unverified);
+    }
+
+    /// <summary>
+    /// Tells how many have to leave before it is a contender's turn, whenever that changes. Costs a read for every change of the queue.
+    /// </summary>
+    /// <param name="contender">Who waits.</param>
+    /// <param name="position">Is told.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    /// <returns>Completes when it is cancelled or the contender is gone.</returns>
+    public async Task FollowPositionAsync(Contender contender, IProgress<int> position, CancellationToken cancellationToken)
+    {
+        int last = -1;
+        ContenderReader reader = NewReader();
+        HashSet<string> seen = new(StringComparer.Ordinal);
+        await foreach (ChildrenView view in context.Client.WatchChildrenAsync(path, cancellationToken))
+        {
+            if (view is not { Freshness: not Freshness.Suspended, Current: { } children })
+                continue;
+
+            IEnumerable<string> unseen = reader.Read(children.Names).Names.Where(name => !ContenderName.IsProtected(name) && seen.Add(name));
+            await reader.CheckAsync([.. unseen], cancellationToken);
+            ContenderPlace place = reader.Read(children.Names).Find(contender.Path.Name, contender.Sequence, kind);
+            int leavers = Math.Max(0, place.Ahead - rules.Places + 1);
+            if (place.IsPresent && leavers != last)
+                position.Report(last = leavers);
+        }
+    }
+
+    private async Task<bool> IsPresentAsync(Contender contender, CancellationToken cancellationToken) =>
+        (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
+
+    /// <summary>Reads the blockers, which are given nearest first, and then the contender's own znode, in one round trip.</summary>
+    /// <returns>Null if only a new listing can tell.</returns>
+    private async Task<QueueLook?> ProbeAsync(
+        Contender contender, SharedListing listing, List<int> blockers, ContenderReader reader, CancellationToken cancellationToken)
+    {
+        LocalWaiter waiter = contender.Waiter!;
+        if (blockers.Count == 0 && !kind.BlocksItself)
+            waiter.LetNextReaderLook();
+
+        var reads = new Task<ZnodeStat?>[blockers.Count + 1];
+        for (int i = 0; i < blockers.Count; i++)
+            reads[i] = context.Client.ExistsAsync(path / listing.NameAt(blockers[i]), cancellationToken).AsTask();
+        reads[^1] = context.Client.ExistsAsync(contender.Path, cancellationToken).AsTask();
+        ZnodeStat?[] stats = await Task.WhenAll(reads);
+
+        string? nearest = null;
+        bool needsListing = false;
+        for (int i = 0; i < blockers.Count; i++)
+        {
+            string name = listing.NameAt(blockers[i]);
+            if (stats[i] is { } stat && reader.IsContender(name, stat))
+                nearest ??= name;
+            else
+                needsListing |= !waiter.Queue.TryRemove(listing, blockers[i]);
+        }
+
+        if (needsListing && nearest is null)
+            return null;
+
+        var place = new ContenderPlace(IsPresent: stats[^1]?.Czxid == contender.Czxid, Ahead: nearest is null ? 0 : 1, nearest);
+        return new QueueLook(place, waiter.Queue.First, ChangedBy: 0, Unverified: []);
+    }
+}

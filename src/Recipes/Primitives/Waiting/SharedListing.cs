@@ -1,0 +1,114 @@
+namespace Coordination.Recipes;
+
+/// <summary>
+/// The contenders in one listing that block one kind of waiter, in queue order, without those that have since been found absent. No new
+/// blocker can appear ahead of a waiter, except the reader that a writer downgrades to. The lock of <see cref="LocalQueue"/> guards it.
+/// </summary>
+internal sealed class SharedListing
+{
+    // A read of one znode costs about as much as this many names in a listing.
+    private const int NamesPerRead = 8;
+
+    private readonly Blocker[] _blockers;
+    private readonly int _listed;
+
+    private SharedListing(Blocker[] blockers, int listed, long stamp) => (_blockers, _listed, Stamp) = (blockers, listed, stamp);
+
+    /// <summary>The listing was requested after the create of every waiter whose <see cref="LocalWaiter.JoinedAt"/> is lower.</summary>
+    public long Stamp { get; }
+
+    /// <summary>Returns null if a sequence number has overflowed, because the numbers then have no common order.</summary>
+    /// <param name="queue">The listing.</param>
+    /// <param name="kind">The kind that waits.</param>
+    /// <param name="downgradeBlocks">Whether a writer can leave a reader behind that blocks this kind.</param>
+    /// <param name="stamp">See <see cref="Stamp"/>.</param>
+    public static SharedListing? TryCreate(QueueSnapshot queue, ContenderKind kind, bool downgradeBlocks, long stamp)
+    {
+        if (queue.Entries.Any(static entry => entry.Sequence < 0))
+            return null;
+
+        Blocker[] blockers =
+        [
+            .. queue.Entries
+                .Where(entry => kind.BlockedBy.Contains(entry.Kind.BaseName, StringComparer.Ordinal))
+                .OrderBy(static entry => entry.Sequence)
+                .Select((entry, index) => new Blocker(entry.Name, entry.Sequence)
+                {
+                    Remaining = index,
+                    MayDowngrade = downgradeBlocks && entry.Kind.Mode == LockMode.Exclusive,
+                }),
+        ];
+        return new(blockers, queue.Entries.Count + (queue.Foreign?.Count ?? 0), stamp);
+    }
+
+    /// <summary>Returns the name of a blocker. This needs no lock.</summary>
+    public string NameAt(int index) => _blockers[index].Name;
+
+    /// <summary>Returns the blockers ahead of a sequence number, nearest first, or null if a new listing is cheaper than reading them.</summary>
+    public List<int>? Ahead(int sequence)
+    {
+        List<int> ahead = [];
+        for (int index = RemainingFrom(CountBefore(sequence) - 1); index >= 0; index = RemainingFrom(index - 1))
+        {
+            ahead.Add(index);
+            if ((ahead.Count + 1) * NamesPerRead > _listed)
+                return null;
+        }
+
+        return ahead;
+    }
+
+    /// <summary>Removes a blocker that is gone. Returns false, and keeps it, if it may have left a reader behind.</summary>
+    public bool TryRemove(int index)
+    {
+        if (_blockers[index].MayDowngrade)
+            return false;
+
+        _blockers[index].Remaining = index - 1;
+        return true;
+    }
+
+    /// <summary>Records that a contender of this client is leaving without a downgrade.</summary>
+    public void NeverDowngrades(Contender contender)
+    {
+        int index = CountBefore(contender.Sequence);
+        if (index < _blockers.Length && _blockers[index].MayDowngrade && _blockers[index].Name == contender.Path.Name)
+            _blockers[index].MayDowngrade = false;
+    }
+
+    private int CountBefore(int sequence)
+    {
+        (int low, int high) = (0, _blockers.Length);
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            (low, high) = _blockers[middle].Sequence < sequence ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    /// <summary>Returns the last blocker at or before an index that is not removed, or -1. It shortens the links that it follows.</summary>
+    private int RemainingFrom(int index)
+    {
+        int found = index;
+        while (found >= 0 && _blockers[found].Remaining != found)
+            found = _blockers[found].Remaining;
+        while (index > found)
+        {
+            int next = _blockers[index].Remaining;
+            _blockers[index].Remaining = found;
+            index = next;
+        }
+
+        return found;
+    }
+
+    private record struct Blocker(string Name, int Sequence)
+    {
+        /// <summary>Its own index, or after its removal an earlier index at which to continue the search.</summary>
+        public int Remaining { get; set; }
+
+        public bool MayDowngrade { get; set; }
+    }
+}

@@ -1,0 +1,148 @@
+using Coordination.Protocol;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>Waiters that share a listing. The queues are long enough that their client reads single znodes instead of listing again.</summary>
+public sealed class LocalQueueTests
+{
+    private const string Path = "/locks/queue";
+    private const int Crowd = 60;
+
+    [Fact]
+    public async Task A_waiter_whose_znode_was_deleted_rejoins_instead_of_taking_the_lock()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedLock mutex = log.Client.CreateLock(Path);
+        IDistributedLockHandle first = await mutex.AcquireAsync();
+        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1, () => mutex.AcquireAsync());
+        await first.DisposeAsync();
+        IDistributedLockHandle second = await waiters[0].WaitAsync(RecipeWorld.Limit);
+
+        await log.Other.DeleteAsync((await mutex.InspectAsync()).Contenders[1].Path);
+        await second.DisposeAsync();
+
+        foreach (Task<IDistributedLockHandle> waiter in waiters[2..])
+        {
+            await using IDistributedLockHandle handle = await waiter.WaitAsync(RecipeWorld.Limit);
+            Assert.False(waiters[1].IsCompleted);
+        }
+
+        await using IDistributedLockHandle last = await waiters[1].WaitAsync(RecipeWorld.Limit);
+        Assert.True(await last.ConfirmAsync());
+    }
+
+    [Fact]
+    public async Task A_predecessor_that_gives_up_does_not_pass_on_a_lock_that_it_never_had()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
+        using var cancel = new CancellationTokenSource();
+        IDistributedLock mutex = log.Client.CreateLock(Path);
+        Task<IDistributedLockHandle>[] leavers = await QueueAsync(log, 1, () => mutex.AcquireAsync(cancellationToken: cancel.Token));
+        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1 + Crowd, () => mutex.AcquireAsync());
+
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(leavers));
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        Assert.Null(await mutex.TryAcquireAsync());
+
+        Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
+        await held.DisposeAsync();
+        await DrainAsync(waiters);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_reader_that_a_writer_became_after_the_shared_listing_still_blocks(bool sameClient)
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedReaderWriterLock own = log.Client.CreateReaderWriterLock(Path);
+        IDistributedWriteLockHandle first = await own.AcquireWriteLockAsync();
+        Task<IDistributedWriteLockHandle> second = own.AcquireWriteLockAsync().AsTask();
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
+        Task<IDistributedWriteLockHandle> third = (sameClient ? own : log.Other.CreateReaderWriterLock(Path)).AcquireWriteLockAsync().AsTask();
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 3);
+        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 3, async () => await own.AcquireWriteLockAsync());
+        await first.DisposeAsync();
+        await (await second.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+        IDistributedWriteLockHandle writing = await third.WaitAsync(RecipeWorld.Limit);
+        int listings = log.Requests.Count(static type => type == OpCode.GetChildren2);
+
+        IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
+        await RecipeWorld.UntilAsync(
+            () => Task.FromResult(waiters[0].IsCompleted || log.Requests.Count(static type => type == OpCode.GetChildren2) > listings),
+            "the next writer has noticed the downgrade");
+        await log.Client.SyncAsync(Path);
+
+        Assert.False(waiters[0].IsCompleted);
+        await reading.DisposeAsync();
+        await DrainAsync(waiters);
+    }
+
+    [Fact]
+    public async Task Waiters_get_the_lock_when_an_administrator_deletes_the_znode_of_a_holder_of_their_client()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedLock mutex = log.Client.CreateLock(Path);
+        await using IDistributedLockHandle held = await mutex.AcquireAsync();
+        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1, () => mutex.AcquireAsync());
+
+        await log.Other.DeleteAsync(held.HolderPath!.Value);
+
+        await DrainAsync(waiters);
+        Assert.True(held.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task All_waiters_of_an_expired_session_rejoin()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
+        IDistributedLock mutex = log.Client.CreateLock(Path);
+        Task[] waiters = [.. Enumerable.Range(0, Crowd).Select(async _ => await (await mutex.AcquireAsync()).DisposeAsync())];
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+
+        Assert.True(await log.Server.ExpireSessionAsync(log.Client.Session.Id));
+        await log.Other.SyncAsync(Path);
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+
+        Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
+        await held.DisposeAsync();
+        await Task.WhenAll(waiters).WaitAsync(RecipeWorld.Limit);
+    }
+
+    [Fact]
+    public async Task A_release_completes_while_the_next_holder_blocks_its_thread()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        using var released = new ManualResetEventSlim();
+        IDistributedLock mutex = log.Client.CreateLock(Path);
+        IDistributedLockHandle held = await mutex.AcquireAsync();
+        Task<bool> next = Task.Run(async () =>
+        {
+            await using IDistributedLockHandle handle = await mutex.AcquireAsync();
+            return released.Wait(RecipeWorld.Limit);
+        });
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
+
+        await Task.Run(() => held.DisposeAsync().AsTask());
+        released.Set();
+
+        Assert.True(await next);
+    }
+
+    private static async Task<Task<IDistributedLockHandle>[]> QueueAsync(RequestLog log, int present, Func<ValueTask<IDistributedLockHandle>> acquire)
+    {
+        // Without a synchronization context, each call sends its create before it returns.
+        Task<IDistributedLockHandle>[] waiters = await Task.Run(() => Enumerable.Range(0, Crowd).Select(_ => acquire().AsTask()).ToArray());
+        await RecipeWorld.UntilChildrenAsync(log.Other, Path, present + Crowd);
+        return waiters;
+    }
+
+    private static async Task DrainAsync(Task<IDistributedLockHandle>[] waiters)
+    {
+        foreach (Task<IDistributedLockHandle> waiter in waiters)
+            await (await waiter.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+    }
+}

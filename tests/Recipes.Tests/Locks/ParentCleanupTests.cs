@@ -1,0 +1,127 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>The client deletes the empty lock parents that it created. The tests run its sweeps ahead of time.</summary>
+public sealed class ParentCleanupTests
+{
+    private const long Minute = 60_000;
+
+    private long _now = Environment.TickCount64;
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/shop/eu")]
+    public async Task Every_new_level_is_deleted_but_not_the_base_path_or_the_chroot(string chroot)
+    {
+        await using RequestLog log = await RequestLog.StartAsync(chroot);
+        var locks = new DistributedLockProvider(RecipeContext.Of(log.Client), new() { BasePath = "/app/locks" });
+        await (await locks.CreateLock("tenants/1/orders/7").AcquireAsync()).DisposeAsync();
+        await (await locks.CreateLock("tenants/1").AcquireAsync()).DisposeAsync();
+        await (await locks.CreateReaderWriterLock("files/a").AcquireReadLockAsync()).DisposeAsync();
+        await (await locks.CreateSemaphore("seats/a", 2).AcquireAsync()).DisposeAsync();
+        await (await locks.CreateCompositeLock("a/1", "b/1").AcquireAsync()).DisposeAsync();
+        await (await locks.CreateLockAt("/app/locks").AcquireAsync()).DisposeAsync();
+
+        await SweepUntilAsync(log.Client, "/app/locks", 0);
+
+        Assert.NotNull(await log.Other.ExistsAsync(chroot + "/app/locks"));
+    }
+
+    [Fact]
+    public async Task A_lock_outside_the_base_path_keeps_the_first_level_of_its_path()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        await (await log.Client.CreateLock("/orders/7/lock").AcquireAsync()).DisposeAsync();
+
+        await SweepUntilAsync(log.Client, "/orders", 0);
+
+        Assert.NotNull(await log.Other.ExistsAsync("/orders"));
+    }
+
+    [Fact]
+    public async Task Parents_that_are_in_use_changed_replaced_or_not_its_own_are_kept()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        await log.Other.CreateAsync("/locks/persistent", default, new() { PersistentParents = true });
+        await log.Other.CreateAsync("/locks/foreign", default, new() { Kind = CreateKind.Container });
+        await using IDistributedLockHandle held = await log.Client.CreateLock("/locks/held").AcquireAsync();
+        string[] names = ["acl", "data", "foreign", "persistent", "replaced", "unused"];
+        IDistributedLockHandle[] handles = await Task.WhenAll(names.Select(name => log.Client.CreateLock($"/locks/{name}").AcquireAsync().AsTask()));
+        await log.Other.SetAsync("/locks/data", "kept"u8.ToArray());
+        await log.Other.SetAclAsync("/locks/acl", Acl.Open);
+        await log.Other.BeginTransaction().Delete(handles[4].HolderPath!.Value).Delete("/locks/replaced").Create("/locks/replaced").CommitAsync();
+        foreach (IDistributedLockHandle handle in handles)
+            await handle.DisposeAsync();
+
+        await SweepUntilAsync(log.Client, "/locks", 7);
+
+        Assert.Equal(["acl", "data", "foreign", "held", "persistent", "replaced"], await RecipeWorld.ChildrenAsync(log.Other, "/locks"));
+    }
+
+    [Fact]
+    public async Task A_parent_that_was_in_use_during_a_sweep_is_deleted_later_and_fencing_tokens_keep_rising()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedLock mutex = log.Client.CreateLock("/locks/a");
+        IDistributedLockHandle first = await mutex.AcquireAsync();
+        long token = first.FencingToken;
+        await SweepUntilAsync(log.Client, "/locks", 2);
+        await first.DisposeAsync();
+
+        await SweepUntilAsync(log.Client, "/locks", 0);
+
+        await using IDistributedLockHandle second = await mutex.AcquireAsync();
+        Assert.EndsWith("0000000000", second.HolderPath!.Value.Name, StringComparison.Ordinal);
+        Assert.True(second.FencingToken > token);
+    }
+
+    [Fact]
+    public async Task An_acquirer_whose_parents_have_just_vanished_creates_them_again()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        await log.Other.CreateAsync("/locks/a/b", default, new() { PersistentParents = true });
+        await (await log.Client.CreateLock("/locks/a/b").AcquireAsync()).DisposeAsync();
+        Assert.True((await log.Other.BeginTransaction().Delete("/locks/a/b").Delete("/locks/a").CommitAsync()).Committed);
+
+        await (await log.Client.CreateLock("/locks/a/b").AcquireAsync()).DisposeAsync();
+
+        await SweepUntilAsync(log.Client, "/locks", 0);
+    }
+
+    [Fact]
+    public void A_parent_that_another_client_has_used_must_stay_unchanged_for_longer()
+    {
+        const long Wait = TemporaryParents.SharedIdleTime;
+        var parents = new TemporaryParents();
+        parents.ParentAnswered("/locks/a", ErrorCode.Ok, czxid: 5, "/locks", now: 0);
+        parents.ChildAnswered("/locks/a", ErrorCode.Ok, now: 0);
+        Assert.Empty(parents.TakeDue(TemporaryParents.IdleTime - 1, isClosing: false));
+        OwnedParent owned = Assert.Single(parents.TakeDue(TemporaryParents.IdleTime, isClosing: false));
+
+        Assert.True(parents.ShouldDelete(owned, new ZnodeStat { Czxid = 5, Cversion = 2 }, 1000));
+        Assert.False(parents.ShouldDelete(owned, new ZnodeStat { Czxid = 5, Cversion = 4 }, 1000));
+        Assert.False(parents.ShouldDelete(owned, new ZnodeStat { Czxid = 5, Cversion = 6 }, 1000 + Wait));
+        Assert.True(parents.ShouldDelete(owned, new ZnodeStat { Czxid = 5, Cversion = 6 }, 1000 + (2 * Wait)));
+
+        parents.Forget(owned);
+        Assert.Empty(parents.TakeDue(Minute, isClosing: false));
+        Assert.True(parents.TryEndSweeps());
+    }
+
+    private Task SweepUntilAsync(CoordinationClient client, string path, int descendants) => RecipeWorld.UntilAsync(
+        async () =>
+        {
+            await client.CallAsync(
+                static async (parts, now, _) =>
+                {
+                    await parts.Sweeper.SweepAsync(now);
+                    return true;
+                },
+                _now += Minute,
+                CancellationToken.None);
+            return await client.CountDescendantsAsync(path) == descendants;
+        },
+        $"{path} has {descendants} descendants");
+}

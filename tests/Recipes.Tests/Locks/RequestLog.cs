@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A server, a client whose traffic is recorded, and a second client that connects directly.</summary>
+internal sealed class RequestLog : IAsyncDisposable
+{
+    private long _responseBytes;
+
+    private RequestLog(EmbeddedServer server, string chroot)
+    {
+        Server = server;
+        Proxy = FaultProxy.Start(server.ConnectionString);
+        Proxy.Filter = Record;
+        Client = CoordinationClient.Create(Proxy.ConnectionString + chroot, static o => o.SessionTimeout = TimeSpan.FromSeconds(60));
+        Other = CoordinationClient.Create(server.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(60));
+    }
+
+    public EmbeddedServer Server { get; }
+
+    public FaultProxy Proxy { get; }
+
+    public CoordinationClient Client { get; }
+
+    public CoordinationClient Other { get; }
+
+    /// <summary>The requests of <see cref="Client"/>, without heartbeats and other transactions.</summary>
+    public ConcurrentQueue<OpCode> Requests { get; } = new();
+
+    public long ResponseBytes => Interlocked.Read(ref _responseBytes);
+
+    public static async Task<RequestLog> StartAsync(string chroot = "")
+    {
+        var log = new RequestLog(await EmbeddedServer.StartAsync(), chroot);
+        await log.Client.ConnectAsync();
+        return log;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        await Other.DisposeAsync();
+        await Proxy.DisposeAsync();
+        await Server.DisposeAsync();
+    }
+
+    private FrameVerdict Record(ProxiedFrame frame)
+    {
+        if (frame.Direction == FrameDirection.ToClient)
+            Interlocked.Add(ref _responseBytes, frame.Body.Length);
+        else if (frame.Number > 1 && RawClient.ReadRecord<RequestHeader>(frame.Body.Span).Type is not (OpCode.Ping or OpCode.Multi) and var type)
+            Requests.Enqueue(type);
+        return FrameVerdict.Forward;
+    }
+}
