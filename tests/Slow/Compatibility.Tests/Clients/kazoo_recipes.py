@@ -8,6 +8,7 @@ from kazoo.recipe.lock import Lock
 
 meetings = {}
 taken = {}
+reused = {}
 
 
 class CuratorLock(Lock):
@@ -48,6 +49,8 @@ def run(command, path, words):
         taken[path] = CuratorLock(client, path)
         taken[path].acquire()
         return "taken"
+    if command == "mutex-try-again":
+        return reused.setdefault(path, CuratorLock(client, path)).acquire(blocking=False)
     if command == "mutex-give":
         return "given" if taken.pop(path).release() else "lost"
     if command == "children":

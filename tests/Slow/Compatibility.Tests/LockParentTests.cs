@@ -1,0 +1,56 @@
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Testing;
+
+namespace Coordination.Compatibility.Tests;
+
+/// <summary>The SDK deletes its empty lock parents on Apache's server, whose own check runs only once a minute, beside Curator and kazoo.</summary>
+public sealed class LockParentTests
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task Curator_and_kazoo_share_locks_whose_parents_come_and_go()
+    {
+        await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
+        (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (scene.Client, scene[0], scene[1]);
+
+        // The peers create two parents, and the SDK creates two others in which the peers then queue.
+        foreach ((RecipePeer peer, string name) in new[] { (curator, "curator"), (kazoo, "kazoo") })
+        {
+            Assert.Equal("taken", await peer.AskAsync($"mutex-take /locks/by-{name}"));
+            Assert.Null(await client.CreateLock($"/locks/by-{name}").TryAcquireAsync());
+            Assert.Equal("given", await peer.AskAsync($"mutex-give /locks/by-{name}"));
+
+            IDistributedLockHandle held = await client.CreateLock($"/locks/held-by-{name}").AcquireAsync();
+            Task<string> taking = peer.AskAsync($"mutex-take /locks/held-by-{name}");
+            await UntilAsync(async () => await client.CountDescendantsAsync($"/locks/held-by-{name}") == 2);
+            await held.DisposeAsync();
+            Assert.Equal("taken", await taking);
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(
+            async i => await (await client.CreateLock($"/locks/tenants/{i % 100}/orders/{i}").AcquireAsync()).DisposeAsync()));
+        await UntilAsync(async () => await client.ExistsAsync("/locks/tenants") is null);
+
+        // Curator's empty parent is a container, so the server may have deleted it.
+        Assert.Equal(
+            ["by-kazoo", "held-by-curator", "held-by-kazoo"], (await client.GetChildrenAsync("/locks")).Names.Where(static name => name != "by-curator"));
+        foreach (RecipePeer peer in new[] { curator, kazoo })
+        {
+            Assert.Equal("taken", await peer.AskAsync("mutex-take /locks/tenants/7/orders/7"));
+            Assert.Null(await client.CreateLock("/locks/tenants/7/orders/7").TryAcquireAsync());
+            Assert.Equal("given", await peer.AskAsync("mutex-give /locks/tenants/7/orders/7"));
+        }
+
+        // A kazoo lock object creates its parent only once. After the parent is deleted, only a new object works.
+        await using (await client.CreateLock("/locks/reused").AcquireAsync())
+            Assert.Equal("False", await kazoo.AskAsync("mutex-try-again /locks/reused"));
+        await client.DeleteAsync("/locks/reused");
+        Assert.StartsWith("NoNodeError", await kazoo.AskAsync("mutex-try-again /locks/reused"), StringComparison.Ordinal);
+        Assert.Equal("taken", await kazoo.AskAsync("mutex-take /locks/reused"));
+    }
+
+    private static Task UntilAsync(Func<Task<bool>> condition) =>
+        Eventually.HoldsAsync(condition, Limit, static () => "the znodes did not reach the expected state");
+}
