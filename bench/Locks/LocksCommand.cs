@@ -33,6 +33,7 @@ internal static class LocksCommand
         var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
         var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
         var command = new Command("locks", "Compare locks with DistributedLock on Redis and PostgreSQL.") { runs, seconds, rows, jit, markdown };
+        command.Add(LockCostsCommand.Create([.. Rows.Select(static row => row.Workload)]));
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
