@@ -183,8 +183,12 @@ public sealed class ClosingServerTests : IAsyncLifetime
     {
         var client = new CoordinationClient(
             new() { ConnectionString = _proxy.ConnectionString + chroot }, new() { Logger = new LineLogger(_log.Enqueue) });
+        int closing = 0;
         _proxy.Filter = frame =>
         {
+            // A server that is closing a connection reads no further requests from it.
+            if (frame.Direction == FrameDirection.ToServer && frame.Connection == Volatile.Read(ref closing))
+                return FrameVerdict.Drop;
             if (frame.Direction != FrameDirection.ToServer || frame.Number == 1
                 || (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span[sizeof(int)..]) != unknown)
             {
@@ -196,6 +200,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
                 return FrameVerdict.Cut;
 
             // The server closes the connection together with the session.
+            Volatile.Write(ref closing, frame.Connection);
             _ = _server.ExpireSessionAsync(client.Session.Id, CancellationToken.None).AsTask();
             return FrameVerdict.Drop;
         };

@@ -66,7 +66,8 @@ internal sealed class ClientParts
 
         for (int round = 1; ; round++)
         {
-            (Reply<Create2Response> reply, ZnodeChildren? siblings) = await Operations.CreateOnceAsync(path, data, options, cancellationToken);
+            (Reply<Create2Response> reply, ZnodeChildren? siblings) =
+                await Operations.CreateOnceAsync(path, data, options, isRetry: round > 1, cancellationToken);
             if (reply.Error == ErrorCode.Ok)
                 return new(Operations.Paths.FromServer(reply.Body.Path), data, reply.Body.Stat) { Siblings = siblings };
             if (reply.Error != ErrorCode.NoNode || !Operations.CreatesParentOf(path, options) || round == MaxParentRounds)

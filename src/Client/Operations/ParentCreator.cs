@@ -68,7 +68,8 @@ internal sealed class ParentCreator(ZnodeOperations operations)
             {
                 bool persistent = options.PersistentParents || operations.Parents.ContainersUnknown;
                 CreateOptions kind = persistent ? Persistent : Container;
-                Reply<Create2Response> reply = (await operations.CreateOnceAsync(path, [], kind, cancellationToken, Expected)).Reply;
+                Reply<Create2Response> reply =
+                    (await operations.CreateOnceAsync(path, [], kind, isRetry: false, cancellationToken, Expected)).Reply;
                 if (reply.Error == ErrorCode.Ok && !persistent && options.TemporaryParentsUnder is { } kept)
                     operations.Parents.ParentAnswered(path, reply.Error, reply.Body.Stat.Czxid, kept, Environment.TickCount64);
                 if (reply.Error != ErrorCode.Unimplemented || persistent)

@@ -49,7 +49,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     try
                     {
                         mayExist = true;
-                        answer = await operations.CreateOnceAsync(named, data, options, cancellationToken);
+                        answer = await operations.CreateOnceAsync(named, data, options, isRetry: attempt > 1, cancellationToken);
                     }
                     catch (ConnectionUnavailableException)
                     {

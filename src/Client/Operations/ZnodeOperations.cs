@@ -33,7 +33,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
 
     /// <summary>Creates without any of the recoveries; sends temporary parents before it and a list after it if the options say so.</summary>
     public async ValueTask<CreateAnswer> CreateOnceAsync(
-        ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken, Answers answers = Answers.None)
+        ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, Answers answers = Answers.None)
     {
         if (CreatesParentOf(path, options))
             answers |= Answers.Absent;
@@ -42,7 +42,9 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         SiblingsCall? list = options.ListSiblings ? new(paths.ToServer(parent), parent) : null;
         AwaitedRequest<Reply<Create2Response>> create =
             Requests.Create(paths.ToServer(path), data, options, access.For(path, options.Acl), path, list);
-        PendingRequest[]? group = GroupOf(create, list, parent, kept);
+
+        // A retry goes without parents, so that it shows which of the operations a server does not support.
+        PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
         ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, answers, group);

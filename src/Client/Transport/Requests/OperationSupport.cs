@@ -50,9 +50,17 @@ internal sealed class OperationSupport
         // Apache's servers reject an unknown operation and then close the connection. The other requests are not the cause.
         bool isExplained = _serverRejected;
         _serverRejected = false;
-        if (isExplained || inFlight.FirstOrDefault(request => _unanswered.ContainsKey(request.Requires)) is not { Requires: var operation })
+        if (isExplained || inFlight.FirstOrDefault(request => _unanswered.ContainsKey(request.Requires)) is not { } suspect)
             return null;
 
+        // A container that no caller awaits was sent together with a create, and either of them can be the cause.
+        if (suspect is not IAwaited && suspect.Requires == OpCode.CreateContainer && _unanswered.ContainsKey(OpCode.Create2))
+            Blame(OpCode.Create2, now);
+        return Blame(suspect.Requires, now);
+    }
+
+    private Suspicion? Blame(OpCode operation, TimeSpan now)
+    {
         Evidence evidence = _unanswered[operation];
         int allowed = operation == OpCode.Create2 ? ClosesAllowedForCreate : ClosesAllowed;
         if (++evidence.Closes >= allowed)
