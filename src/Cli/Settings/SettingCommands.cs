@@ -2,9 +2,20 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>The commands of this area.</summary>
+/// <summary>The commands that read and write live configuration.</summary>
 internal static class SettingCommands
 {
     /// <summary>Creates the commands, in the order in which the help lists them.</summary>
-    public static IEnumerable<Command> All() => [];
+    public static IEnumerable<Command> All() =>
+    [
+        new CommandGroup(
+            "config",
+            "Read, change and import the configuration that applications load with AddConfiguration.",
+            new ConfigGetCommand(),
+            new ConfigSetCommand(),
+            new ConfigRemoveCommand(),
+            new ConfigImportCommand(),
+            new ConfigDiffCommand(),
+            new ConfigWatchCommand()),
+    ];
 }

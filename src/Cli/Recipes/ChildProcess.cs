@@ -1,0 +1,141 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>
+/// A command and the processes that it starts. They stay in the tool's process group, so that the terminal and job control work as they
+/// would without the tool.
+/// </summary>
+internal sealed class ChildProcess : IDisposable
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A process of another user, or one that is stuck in the kernel, survives SIGKILL.</summary>
+    private static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Process _process;
+    private readonly PosixSignalRegistration? _reaper;
+
+    /// <summary>What earlier commands of a shell left running. Null if the tool does not adopt orphans.</summary>
+    private readonly HashSet<(int Id, string Started)>? _unrelated;
+
+    /// <summary>Descendants that were seen earlier. Without adoption, they cannot be found once their parent has ended.</summary>
+    private readonly HashSet<(int Id, string Started)> _known = [];
+    private readonly Lock _gate = new();
+
+    private ChildProcess(ProcessStartInfo start, bool ownsProcess)
+    {
+        if (ownsProcess && !OperatingSystem.IsWindows())
+            Posix.RestoreBrokenPipeForChildren();
+        if (ownsProcess && Posix.TryAdoptOrphans())
+            _unrelated = [.. ProcessTable.TreesOf(ProcessTable.Read(), IsChildOfTool).Select(static entry => (entry.Id, entry.Started))];
+
+        _process = Process.Start(start)!;
+        int id = _process.Id;
+        if (_unrelated is not null && OperatingSystem.IsLinux())
+            _reaper = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapOrphans(commandId: id));
+    }
+
+    public int ExitCode => _process.ExitCode;
+
+    public static ChildProcess Start(string program, string[] arguments, (string Name, string Value) variable, Terminal terminal)
+    {
+        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = terminal.WorkingDirectory };
+        start.Environment.Clear();
+        foreach ((string name, string value) in terminal.Variables)
+            start.Environment[name] = value;
+        start.Environment[variable.Name] = variable.Value;
+        try
+        {
+            return new(start, terminal.IsProcess);
+        }
+        catch (Win32Exception e)
+        {
+            throw new CliException(
+                ProgramSearch.CannotRun,
+                $"Cannot run {program}: {new Win32Exception(e.NativeErrorCode).Message.TrimEnd('.')}."
+                + (OperatingSystem.IsWindows() ? "" : " A script needs LF line endings and a first line such as #!/bin/sh."),
+                e);
+        }
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
+
+    /// <summary>Sends a signal to the command alone, which decides how its children stop.</summary>
+    public void Forward(int signal)
+    {
+        if (FindRunning().Contains(_process.Id))
+            Posix.Send(_process.Id, signal);
+    }
+
+    /// <summary>Terminates the command and its descendants, and kills those that remain after the grace period.</summary>
+    /// <returns>The IDs of the processes that could not be killed.</returns>
+    public async Task<List<int>> StopAsync(TimeSpan grace)
+    {
+        var elapsed = Stopwatch.StartNew();
+        if (OperatingSystem.IsWindows())
+            return await KillOnWindowsAsync();
+
+        List<int> running = FindRunning();
+        running.ForEach(static id => Posix.Send(id, Posix.Terminate));
+        for (; running.Count > 0 && elapsed.Elapsed < grace + KillTimeout; running = FindRunning())
+        {
+            if (elapsed.Elapsed >= grace)
+                running.ForEach(static id => Posix.Send(id, Posix.Kill));
+            await Task.Delay(PollInterval, CancellationToken.None);
+        }
+
+        return running;
+    }
+
+    public void Dispose()
+    {
+        _reaper?.Dispose();
+        _process.Dispose();
+    }
+
+    private static bool IsChildOfTool(ProcessEntry entry) => entry.Parent == Environment.ProcessId;
+
+    /// <summary>The runtime collects only the command's exit code. Adopted processes would fill the process table.</summary>
+    private static void ReapOrphans(int commandId)
+    {
+        foreach (ProcessEntry entry in ProcessTable.Read().Where(entry => entry.HasEnded && IsChildOfTool(entry) && entry.Id != commandId))
+            Posix.Reap(entry.Id);
+    }
+
+    /// <summary>The process table is not read atomically. One read misses a process whose parent starts it and ends meanwhile.</summary>
+    private List<int> FindRunning() => ReadRunning() is [_, ..] running ? running : ReadRunning();
+
+    private List<int> ReadRunning()
+    {
+        lock (_gate)
+        {
+            List<ProcessEntry> table = ProcessTable.Read();
+            int? command = _process.HasExited ? null : _process.Id;
+            List<ProcessEntry> found = ProcessTable.TreesOf(table, entry => entry.Id == command
+                || _known.Contains((entry.Id, entry.Started))
+                || (IsChildOfTool(entry) && _unrelated?.Contains((entry.Id, entry.Started)) == false));
+            _known.UnionWith(found.Select(static entry => (entry.Id, entry.Started)));
+
+            // The command counts until its exit code is known. Its first thread can end before the others do.
+            return [.. found.Where(entry => !entry.HasEnded || entry.Id == command).Select(static entry => entry.Id)];
+        }
+    }
+
+    /// <summary>Windows has no signal that asks one process to stop.</summary>
+    private async Task<List<int>> KillOnWindowsAsync()
+    {
+        try
+        {
+            _process.Kill(entireProcessTree: true);
+            await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(KillTimeout, CancellationToken.None);
+            return [];
+        }
+        catch (Exception e) when (e is Win32Exception or AggregateException or TimeoutException)
+        {
+            return [_process.Id];
+        }
+    }
+}

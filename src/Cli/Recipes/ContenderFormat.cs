@@ -1,0 +1,33 @@
+using System.Globalization;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>Formats the holders and waiters of locks and elections. A contender whose znode cannot be read has only a place.</summary>
+internal static class ContenderFormat
+{
+    public static readonly string[] Headers = ["Identity", "Since", "Age", "Session", "Fencing token"];
+
+    /// <summary>The token is decimal, as applications see it. It is a string in JSON, because many readers round 64-bit numbers.</summary>
+    public static string Token(long fencingToken) => fencingToken.ToString(CultureInfo.InvariantCulture);
+
+    public static string?[] Cells(LockContender contender) => contender.FencingToken == 0
+        ? ["(no permission)", null, null, null, null]
+        :
+        [
+            contender.Identity, Formats.Time(contender.Since), Formats.Duration(DateTimeOffset.UtcNow - contender.Since),
+            Formats.Hex(contender.SessionId), Token(contender.FencingToken),
+        ];
+
+    public static object Json(LockContender contender) => contender.FencingToken == 0
+        ? new { contender.Path, contender.Mode }
+        : new
+        {
+            contender.Path,
+            contender.Mode,
+            contender.Identity,
+            Since = Formats.Time(contender.Since),
+            Session = Formats.Hex(contender.SessionId),
+            FencingToken = Token(contender.FencingToken),
+        };
+}

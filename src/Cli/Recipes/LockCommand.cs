@@ -1,0 +1,137 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>Runs a command while it holds a lock.</summary>
+internal sealed class LockCommand : CliCommand
+{
+    public const string TokenVariable = "COORDINATION_FENCING_TOKEN";
+
+    /// <summary>The client reports the loss at least a quarter of the session timeout before the deadline. Half of that is for cleanup.</summary>
+    private const int GraceDivisor = 8;
+
+    /// <summary>Timers do not accept much longer waits.</summary>
+    private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(24);
+
+    private readonly Argument<string> _name = new("name") { Description = "The lock, as applications pass it to CreateLock." };
+    private readonly Argument<string[]> _command = new("command") { Description = "The program and its arguments, after --." };
+    private readonly Option<TimeSpan?> _timeout =
+        Formats.DurationOption("--timeout", "How long to wait for the lock. 0 does not wait. The default is no limit.");
+
+    private readonly Option<TimeSpan?> _sessionTimeout =
+        Formats.DurationOption("--session-timeout", "How long the lock survives without contact with this process. The default is 20s.");
+
+    private readonly Option<bool> _isPath = new("--path") { Description = "The name is the lock's znode path.", Arity = ArgumentArity.Zero };
+    private readonly Option<ContenderNaming> _naming = new("--naming") { Description = "The znode naming that the lock's other users have." };
+    private readonly Option<string> _identity = new("--identity")
+    {
+        Description = "The owner that 'coordination locks' shows. The default is the host name and process ID.",
+        HelpName = "text",
+    };
+
+    public LockCommand()
+        : base(
+            "lock",
+            "Run a command while holding a lock.",
+            "coordination lock migrations -- dotnet ef database update",
+            "coordination lock nightly-report --timeout 0 -- ./report.sh --full")
+    {
+        Add(_name);
+        Add(_command);
+        foreach (Option option in new Option[] { _timeout, _sessionTimeout, _isPath, _naming, _identity })
+            Add(option);
+    }
+
+    public override string Remarks => $"""
+        The command gets the fencing token in {TokenVariable}. The tool exits with the command's exit code, with {ExitCodes.Timeout} if
+        the wait timed out, or with {ExitCodes.LockLost} if the lock was lost. In that case it first stops the command and its child processes.
+        """;
+
+    public override bool HandlesSignals => true;
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        (string name, string[] command) = ReadArguments(call);
+        string program = ProgramSearch.Find(command[0], call.Terminal);
+        ZnodePath? path = call.Get(_isPath) ? call.ResolvePath(name) : (ZnodePath?)null;
+        if (path is null && name[0] == '/')
+            call.Output.Warning($"'{name}' is used as a name under {new LockOptions().BasePath}. If it is a znode path, pass --path.");
+
+        using var signals = new SignalRelay(call.Terminal.IsProcess, cancellationToken);
+        try
+        {
+            CoordinationClient client = await call.Connection.ConnectAsync(
+                options => options.SessionTimeout = call.Get(_sessionTimeout) ?? options.SessionTimeout, signals.Interrupted);
+            IDistributedLockProvider locks = client.CreateLockProvider(new() { Identity = call.Get(_identity), Naming = call.Get(_naming) });
+            await using IDistributedLockHandle handle =
+                await AcquireAsync(call, path is { } at ? locks.CreateLockAt(at) : locks.CreateLock(name), signals.Interrupted);
+
+            TimeSpan grace = client.Session.Timeout / GraceDivisor;
+            if (handle.HandleLostToken.IsCancellationRequested)
+                throw new CliException(ExitCodes.LockLost, $"Lost the lock '{name}' before the command started.");
+            ChildProcess child = signals.Start(
+                () => ChildProcess.Start(program, command[1..], (TokenVariable, ContenderFormat.Token(handle.FencingToken)), call.Terminal));
+            return await SuperviseAsync(call, child, handle, signals, grace);
+        }
+        catch (OperationCanceledException) when (signals.Interrupted.IsCancellationRequested)
+        {
+            return signals.ExitCode;
+        }
+    }
+
+    /// <summary>Returns only when the lock may be released.</summary>
+    private async Task<int> SuperviseAsync(Invocation call, ChildProcess child, IDistributedLockHandle handle, SignalRelay signals, TimeSpan grace)
+    {
+        await child.WaitAsync(handle.HandleLostToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A shell that a signal ends leaves its children running, and they are still doing the work that the lock protects.
+        bool isLost = handle.HandleLostToken.IsCancellationRequested;
+        if ((isLost || signals.Interrupted.IsCancellationRequested) && await child.StopAsync(grace) is [_, ..] survivors)
+            call.Output.Warning($"Cannot stop these processes, which keep running without the lock: {string.Join(", ", survivors)}.");
+        return isLost
+            ? throw new CliException(
+                ExitCodes.LockLost,
+                $"Lost the lock '{call.Get(_name)}' because the session ended or its znode was deleted. The command was stopped, "
+                + "so its work may be incomplete.")
+            : child.ExitCode;
+    }
+
+    private (string Name, string[] Command) ReadArguments(Invocation call)
+    {
+        (string name, string[] command) = (call.Get(_name), call.Get(_command));
+
+        // Without the separator, the tool would take the command's options for its own.
+        int afterSeparator = call.Parsed.Tokens.SkipWhile(static token => token.Type != TokenType.DoubleDash).Count() - 1;
+        if (name.Length == 0 || command is [] or ["", ..] || afterSeparator != command.Length)
+            throw CliException.Usage("Give one lock name, then '--' and the command, as in 'coordination lock deploy -- ./deploy.sh'.");
+        if (call.Get(_sessionTimeout) is { } timeout && (call.InShell || timeout < TimeSpan.FromSeconds(1) || timeout > LongestTimeout))
+            throw CliException.Usage("--session-timeout must be between 1s and 24d, and cannot be used in the shell.");
+        return (name, command);
+    }
+
+    private async Task<IDistributedLockHandle> AcquireAsync(Invocation call, IDistributedLock mutex, CancellationToken cancellationToken)
+    {
+        TimeSpan timeout = call.Get(_timeout) is { } given && given <= LongestTimeout ? given : Timeout.InfiniteTimeSpan;
+        using ProgressLine progress = call.Output.Progress($"Waiting for the lock '{mutex.Name}'");
+        if (await mutex.TryAcquireAsync(timeout, cancellationToken) is { } handle)
+            return handle;
+
+        string holder;
+        try
+        {
+            holder = (await mutex.InspectAsync(cancellationToken)).Holder is { } found ? $" It is held by '{found.Identity}'." : "";
+        }
+        catch (CoordinationException)
+        {
+            // The timeout is the result, whether or not the holder can be named.
+            holder = "";
+        }
+
+        throw new CliException(
+            ExitCodes.Timeout, $"The lock '{mutex.Name}' was not free within {Formats.Duration(timeout)}, so the command did not run.{holder}");
+    }
+}

@@ -1,0 +1,40 @@
+namespace Coordination.Cli.Recipes;
+
+/// <summary>Finds a program as a shell does. .NET's own search would prefer a file in the tool's folder or the working directory.</summary>
+internal static class ProgramSearch
+{
+    /// <summary>The exit code of shells for a file that cannot be run.</summary>
+    public const int CannotRun = 126;
+
+    /// <summary>The exit code of shells for a missing command.</summary>
+    public const int NotFound = 127;
+
+    private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+
+    public static string Find(string name, Terminal terminal)
+    {
+        bool hasFolder = Path.GetFileName(name) != name;
+        string[] folders = hasFolder ? ["."] : (terminal.Variable("PATH") ?? "/usr/bin:/bin").Split(Path.PathSeparator);
+        string[] extensions = OperatingSystem.IsWindows()
+            ? [.. (terminal.Variable("PATHEXT") ?? ".COM;.EXE;.BAT;.CMD").Split(';', StringSplitOptions.RemoveEmptyEntries), ""]
+            : [""];
+        string[] files =
+        [
+            .. folders.SelectMany(_ => extensions, (folder, extension) => Path.Combine(folder.Trim('"'), name + extension))
+                .Select(path => Path.GetFullPath(path, terminal.WorkingDirectory))
+                .Where(File.Exists),
+        ];
+        if (Array.Find(files, static file => OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != 0) is { } program)
+            return program;
+        if (files is [var first, ..])
+            throw new CliException(CannotRun, $"Cannot run {first} because it is not executable. Run 'chmod +x' on it.");
+
+        string advice = name.Contains(' ') ? " Pass the program and each argument separately, or run a shell: sh -c '...'."
+            : !hasFolder && File.Exists(Path.Combine(terminal.WorkingDirectory, name)) ? $" To run the file in this folder, write ./{name}."
+            : "";
+
+        // A quoted command line may contain a secret after its first word.
+        string shown = hasFolder || !name.Contains(' ') ? name : name.Split(' ')[0] + " ...";
+        throw new CliException(NotFound, $"The command '{shown}' was not found{(hasFolder ? "" : " on the PATH")}.{advice}");
+    }
+}

@@ -1,0 +1,59 @@
+using System.CommandLine;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>The base class of the commands that search a subtree for recipes.</summary>
+internal abstract class ScanCommand : CliCommand
+{
+    private const int MaxSkippedNames = 3;
+
+    private readonly Argument<string?> _path = new("path")
+    {
+        Description = "The subtree to search. The default is the whole tree.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    protected ScanCommand(string name, string description, params string[] examples)
+        : base(name, description, examples) => Add(_path);
+
+    /// <summary>What the command lists, in the plural.</summary>
+    protected abstract string Subject { get; }
+
+    protected virtual bool NeedsServices => false;
+
+    public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        ZnodePath root = call.ResolvePath(call.Get(_path) ?? "/");
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        RecipeReport report;
+        using (ProgressLine line = call.Output.Progress("Searching"))
+        {
+            var options = new RecipeScanOptions { IncludeServices = NeedsServices, Progress = new Progress<int>(count => line.Done = count) };
+            report = await RecipeInspector.ScanAsync(client, root, options, cancellationToken);
+        }
+
+        if (report.Skipped.Contains(root))
+            throw new AccessDeniedException(root);
+        if (report.Skipped.Count > 0)
+        {
+            call.Output.Warning($"The list may be incomplete. Skipped {Formats.Count(report.Skipped.Count, "znode")} that you may not read: "
+                + string.Join(", ", report.Skipped.Take(MaxSkippedNames)) + (report.Skipped.Count > MaxSkippedNames ? ", ..." : ""));
+        }
+
+        Listing listing = List(report);
+        if (call.Json)
+            call.Output.Json(listing.Json);
+        else if (listing.Rows.Count > 0)
+            call.Output.Table(listing.Headers, listing.Rows);
+        else
+            call.Output.Note($"No {Subject} under {root}.");
+        return ExitCodes.Success;
+    }
+
+    protected abstract Listing List(RecipeReport report);
+
+    protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows);
+}

@@ -1,0 +1,83 @@
+using System.Runtime.InteropServices;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>
+/// Keeps signals from ending the tool, which would leave the command running without the lock. A signal cancels the wait for the lock, or
+/// goes to the command once it runs.
+/// </summary>
+internal sealed class SignalRelay : IDisposable
+{
+    private const int SignalExitBase = 128;
+
+    private readonly CancellationTokenSource _interrupted = new();
+    private readonly List<IDisposable> _registrations = [];
+    private readonly Lock _gate = new();
+    private ChildProcess? _child;
+    private bool _isDisposed;
+
+    /// <param name="ownsProcess">Whether the signals of the process are meant for this command.</param>
+    /// <param name="cancellationToken">A token whose cancellation counts as SIGTERM.</param>
+    public SignalRelay(bool ownsProcess, CancellationToken cancellationToken)
+    {
+        _registrations.Add(cancellationToken.Register(() => Receive(Posix.Terminate)));
+        if (!ownsProcess)
+            return;
+
+        Register(PosixSignal.SIGHUP, Posix.HangUp);
+        Register(PosixSignal.SIGINT, Posix.Interrupt);
+        Register(PosixSignal.SIGQUIT, Posix.Quit);
+        Register(PosixSignal.SIGTERM, Posix.Terminate);
+        foreach (int number in OperatingSystem.IsWindows() ? [] : Posix.UserSignals)
+            Register((PosixSignal)number, number);
+    }
+
+    /// <summary>Canceled by the first signal.</summary>
+    public CancellationToken Interrupted => _interrupted.Token;
+
+    /// <summary>The exit code that a shell reports for the latest signal.</summary>
+    public int ExitCode { get; private set; }
+
+    /// <summary>Starts the command, unless a signal has already arrived. This object disposes it.</summary>
+    public ChildProcess Start(Func<ChildProcess> start)
+    {
+        lock (_gate)
+        {
+            Interrupted.ThrowIfCancellationRequested();
+            return _child = start();
+        }
+    }
+
+    public void Dispose()
+    {
+        _registrations.ForEach(static registration => registration.Dispose());
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _child?.Dispose();
+            _interrupted.Dispose();
+        }
+    }
+
+    private void Register(PosixSignal signal, int number) => _registrations.Add(PosixSignalRegistration.Create(signal, context =>
+    {
+        context.Cancel = true;
+        Receive(number);
+    }));
+
+    private void Receive(int signal)
+    {
+        lock (_gate)
+        {
+            if (_isDisposed)
+                return;
+
+            ExitCode = SignalExitBase + signal;
+            _ = _interrupted.CancelAsync();
+
+            // A console or terminal has already sent Ctrl+C to the command. Many programs skip their cleanup if they get it twice.
+            if (_child is not null && !OperatingSystem.IsWindows() && !(signal is Posix.Interrupt or Posix.Quit && Posix.IsInForeground()))
+                _child.Forward(signal);
+        }
+    }
+}

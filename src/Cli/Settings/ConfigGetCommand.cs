@@ -1,0 +1,48 @@
+using System.CommandLine;
+using System.Text;
+using Coordination.Recipes.Inspection;
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Prints configuration values as an application sees them.</summary>
+internal sealed class ConfigGetCommand : ConfigCommand
+{
+    private readonly Argument<string?> _key = new("key")
+    {
+        Description = "A key or a section, such as Prices:Vat or Prices. The default is everything.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    public ConfigGetCommand()
+        : base(
+            "get",
+            "Print the value of a key, or list the keys of a section.",
+            "coordination config get Prices:Vat --root /config/orders",
+            "coordination config get --root /config/orders --json") => Add(_key);
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        string? key = call.Get(_key);
+        SettingStore store = await OpenAsync(call, cancellationToken);
+        ConfigurationSnapshot snapshot = SettingStore.RequireValid(await store.ReadAsync(cancellationToken));
+        if (snapshot.Znodes.Count == 0)
+            throw new CliException(ExitCodes.NotFound, $"There is no configuration at {string.Join(" or ", store.Roots)}. Check --root.");
+
+        OrderedDictionary<string, string?> found = new(
+            snapshot.Values.Where(pair => SettingKeys.IsAtOrUnder(pair.Key, key)).OrderBy(static pair => pair.Key, ConfigurationKeyComparer.Instance),
+            StringComparer.OrdinalIgnoreCase);
+        if (key is not null && found.Count == 0)
+        {
+            throw new CliException(
+                ExitCodes.NotFound,
+                $"The key '{key}' is not set under {store.Source.Root}." + (key is ['/', ..] ? " To choose a path, use --root." : ""));
+        }
+
+        if (!call.Json && key is not null && found.TryGetValue(key, out string? value))
+            call.Output.Value(Encoding.UTF8.GetBytes(value ?? ""));
+        else
+            call.Output.Result(found, found.Select(static pair => SettingKeys.Format(pair.Key, pair.Value)));
+        return ExitCodes.Success;
+    }
+}

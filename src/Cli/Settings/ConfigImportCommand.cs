@@ -1,0 +1,44 @@
+using System.CommandLine;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Applies a JSON file to the configuration.</summary>
+internal sealed class ConfigImportCommand : ConfigCommand
+{
+    private readonly Argument<string> _file = new("file") { Description = "A file such as appsettings.json, or - for standard input." };
+    private readonly Option<bool> _prune = new("--prune") { Description = "Also remove the keys that are not in the file.", Arity = ArgumentArity.Zero };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "List the changes without applying them.", Arity = ArgumentArity.Zero };
+
+    public ConfigImportCommand()
+        : base(
+            "import",
+            "Apply a JSON file in one transaction, so that applications see all of its changes or none.",
+            "coordination config import appsettings.json --root /config/orders",
+            "coordination config import appsettings.json --prune --dry-run")
+    {
+        Add(_file);
+        Add(_prune);
+        Add(_dryRun);
+    }
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        SettingFile file = await SettingFile.ReadAsync(call, call.Get(_file), cancellationToken);
+        SettingStore store = await OpenAsync(call, cancellationToken);
+        SettingLayer layer = await store.ReadLayerAsync(cancellationToken);
+        SettingPlan plan = layer.Import(file, call.Get(_prune));
+        await store.ApplyAsync(plan, call.Get(_dryRun), cancellationToken);
+
+        KeyChange.Report(call.Output, plan.Changes);
+        if (call.Json)
+            return ExitCodes.Success;
+
+        string changed = $"{Formats.Count(plan.Changes.Count, "key")} under {layer.Root}";
+        int kept = layer.Keys.Values.Keys.Count(key => !file.Values.ContainsKey(key))
+            - plan.Changes.Count(static change => change.Change == KeyChangeKind.Removed);
+        call.Output.Note(
+            (call.Get(_dryRun) ? $"Would change {changed}." : $"Changed {changed}.")
+            + (kept > 0 ? $" Kept {Formats.Count(kept, "key")} that the file does not have. To remove such keys, pass --prune." : ""));
+        return ExitCodes.Success;
+    }
+}

@@ -1,0 +1,31 @@
+using System.CommandLine;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Removes a configuration key or section.</summary>
+internal sealed class ConfigRemoveCommand : ConfigCommand
+{
+    private readonly Argument<string> _key = new("key") { Description = "The key or section." };
+
+    public ConfigRemoveCommand()
+        : base("rm", "Remove a key, or a section with its keys.", "coordination config rm Prices:Discount --root /config/orders")
+    {
+        Add(_key);
+        AddYesOption();
+    }
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        string key = call.Get(_key);
+        SettingStore store = await OpenAsync(call, cancellationToken);
+        SettingPlan plan = (await store.ReadLayerAsync(cancellationToken)).Remove(key);
+        if (plan.Changes.Count == 0)
+            throw new CliException(ExitCodes.NotFound, $"The key '{key}' is not set under {plan.Layer.Root}.");
+
+        if (plan.Changes.Exists(change => change.Key.Length > key.Length))
+            await call.ConfirmAsync($"Remove the section '{key}' with {Formats.Count(plan.Changes.Count, "key")}?", cancellationToken);
+        await store.ApplyAsync(plan, isDryRun: false, cancellationToken);
+        KeyChange.Report(call.Output, plan.Changes);
+        return ExitCodes.Success;
+    }
+}

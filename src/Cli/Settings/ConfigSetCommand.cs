@@ -1,0 +1,56 @@
+using System.CommandLine;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Sets one configuration key.</summary>
+internal sealed class ConfigSetCommand : ConfigCommand
+{
+    private const int MaxValueBytes = 8 * 1024 * 1024;
+
+    private readonly Argument<string> _key = new("key") { Description = "The key, such as Prices:Vat or Hosts:0." };
+    private readonly Argument<string?> _value = new("value") { Description = "The value.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Option<bool> _null = new("--null") { Description = "Set the value to null.", Arity = ArgumentArity.Zero };
+    private readonly Option<string> _file = new("--file")
+    {
+        Description = "Read the value from a text file, or from standard input with -. One final line break is removed.",
+        HelpName = "file",
+    };
+
+    public ConfigSetCommand()
+        : base(
+            "set",
+            "Set the value of a key.",
+            "coordination config set Prices:Vat 21 --root /config/orders",
+            "coordination config set Mail:Password --file password.txt")
+    {
+        Add(_key);
+        Add(_value);
+        Add(_file);
+        Add(_null);
+    }
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        (string key, string? value, string? file) = (call.Get(_key), call.Get(_value), call.Get(_file));
+        if (key.Length == 0)
+            throw CliException.Usage("The key is empty.");
+        if ((value is null ? 0 : 1) + (file is null ? 0 : 1) + (call.Get(_null) ? 1 : 0) != 1)
+            throw CliException.Usage("Pass exactly one of a value, --file and --null, as in 'coordination config set Prices:Vat 21'.");
+
+        if (file is not null)
+        {
+            value = InputFile.Decode(await InputFile.ReadAsync(call.Terminal, file, MaxValueBytes, cancellationToken), file) switch
+            {
+                [.. var line, '\r', '\n'] => line,
+                [.. var line, '\n'] => line,
+                var text => text,
+            };
+        }
+
+        SettingStore store = await OpenAsync(call, cancellationToken);
+        if (key is ['/', ..])
+            call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
+        KeyChange.Report(call.Output, (await store.UpdateAsync(layer => layer.Set(key, value), cancellationToken)).Changes);
+        return ExitCodes.Success;
+    }
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Changes keys in a JSON document. It keeps the comments, the formatting and the types of the other values.</summary>
+internal sealed class JsonEditor
+{
+    private static readonly JsonSerializerOptions Relaxed = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    private readonly Dictionary<string, JsonPart> _parts = new(StringComparer.OrdinalIgnoreCase);
+    private readonly StringBuilder _text = new();
+    private readonly JsonPart _root;
+    private readonly string _newLine;
+
+    private JsonEditor(JsonPart root, string newLine)
+    {
+        (_root, _newLine) = (root, newLine);
+        Index(root, prefix: "");
+    }
+
+    /// <summary>Applies changes to a valid document. They must be sorted by key, so that new array elements arrive in order.</summary>
+    public static string Apply(string document, IEnumerable<KeyChange> changes)
+    {
+        (string before, JsonPart root, string after) = new JsonPartReader(document).Read();
+        var editor = new JsonEditor(root, document.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n");
+        foreach (KeyChange change in changes)
+        {
+            JsonPart part = editor.Find(change.Key);
+            part.Literal = change.Change == KeyChangeKind.Removed ? null : LiteralOf(change.NewValue, part.Literal is ['"', ..]);
+        }
+
+        editor.WriteMembers(root, indent: "");
+        return $"{before}{editor._text}{after}";
+    }
+
+    public static string Quote(string? text) => JsonSerializer.Serialize(text, Relaxed);
+
+    /// <summary>The provider reads a number as it is written, but reads <c>true</c> as <c>True</c>.</summary>
+    private static string LiteralOf(string? value, bool wasString) => value switch
+    {
+        "True" or "False" when !wasString => value.ToLowerInvariant(),
+        not null when !wasString && decimal.TryParse(value, CultureInfo.InvariantCulture, out decimal number)
+            && number.ToString(CultureInfo.InvariantCulture) == value => value,
+        _ => Quote(value),
+    };
+
+    /// <summary>A part that is both a key and a section has no JSON form, so its members move up with names such as <c>a:b</c>.</summary>
+    private static IEnumerable<(string Name, JsonPart Part)> MembersOf(JsonPart section, string prefix) => section.Members
+        .Where(static member => member.HasKeys)
+        .SelectMany(member => (member.Literal is null ? [] : MembersOf(member, prefix + member.Name + SettingKeys.Delimiter))
+            .Prepend((prefix + member.Name, member)));
+
+    private void Index(JsonPart section, string prefix)
+    {
+        foreach (JsonPart member in section.Members)
+        {
+            string key = prefix + member.Name;
+            if (member.Literal is not null || !_parts.ContainsKey(key))
+                _parts[key] = member;
+            Index(member, key + SettingKeys.Delimiter);
+        }
+    }
+
+    private JsonPart Find(string key)
+    {
+        if (!_parts.TryGetValue(key, out JsonPart? part))
+        {
+            int last = key.LastIndexOf(SettingKeys.Delimiter);
+            _parts[key] = part = new(key[(last + 1)..]);
+            (last < 0 ? _root : Find(key[..last])).Members.Add(part);
+        }
+
+        return part;
+    }
+
+    private void WriteMembers(JsonPart section, string indent)
+    {
+        (string Name, JsonPart Part)[] members = [.. MembersOf(section, prefix: "")];
+        bool isArray = section.PrefersArray
+            && members.Index().All(static member => member.Item.Name == member.Index.ToString(CultureInfo.InvariantCulture));
+        string? firstLead = section.Members.Find(static member => member.Lead?.Contains('\n') == true)?.Lead;
+        string inner = firstLead is null ? indent + "  " : string.Concat(firstLead[(firstLead.LastIndexOf('\n') + 1)..].TakeWhile(char.IsWhiteSpace));
+        bool isOneLine = firstLead is null && section.Closing is not null;
+
+        _text.Append(isArray ? '[' : '{');
+        string after = "";
+        foreach ((int index, (string name, JsonPart part)) in members.Index())
+        {
+            AppendGap(after, part.Lead ?? (isOneLine ? " " : _newLine + inner));
+            if (!isArray)
+                _text.Append(name == part.Name && part.Head is not null ? part.Head : Quote(name) + ": ");
+            if (part.Literal is null)
+                WriteMembers(part, inner);
+            else
+                _text.Append(part.Literal);
+            _text.Append(index < members.Length - 1 ? "," : "");
+            after = part.After;
+        }
+
+        AppendGap(after, section.Closing ?? (members.Length == 0 ? "" : _newLine + indent));
+        _text.Append(isArray ? ']' : '}');
+    }
+
+    /// <summary>A line comment must not swallow what follows it.</summary>
+    private void AppendGap(string after, string lead) =>
+        _text.Append(after).Append(after.Contains("//", StringComparison.Ordinal) && lead is not ['\r' or '\n', ..] ? _newLine : "").Append(lead);
+}

@@ -1,0 +1,31 @@
+namespace Coordination.Cli.Settings;
+
+/// <summary>A value in a JSON document, with the white space and comments around it.</summary>
+internal sealed class JsonPart(string name)
+{
+    /// <summary>The property name or array index.</summary>
+    public string Name => name;
+
+    /// <summary>The text before the name, or null for a new part.</summary>
+    public string? Lead { get; init; }
+
+    /// <summary>The name and the colon as they were written, or null for an array element or a new part.</summary>
+    public string? Head { get; set; }
+
+    /// <summary>The JSON text of the value if this part is a key. An empty array or object is a key too.</summary>
+    public string? Literal { get; set; }
+
+    /// <summary>The rest of the line after the value and its comma.</summary>
+    public string After { get; set; } = "";
+
+    /// <summary>Whether to write an array if the members are numbered from zero.</summary>
+    public bool PrefersArray { get; set; } = true;
+
+    public List<JsonPart> Members { get; } = [];
+
+    /// <summary>The text before the closing bracket, or null if there were no members.</summary>
+    public string? Closing { get; set; }
+
+    /// <summary>A section without keys is left out, because an empty object would be a key with a null value.</summary>
+    public bool HasKeys => Literal is not null || Members.Exists(static member => member.HasKeys);
+}

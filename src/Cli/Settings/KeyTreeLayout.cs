@@ -1,0 +1,107 @@
+using System.Text;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Chooses the znodes for a set of keys in the layouts that have one znode per key. Existing keys stay in their znodes.</summary>
+internal sealed class KeyTreeLayout
+{
+    private readonly SettingLayer _layer;
+    private readonly ZnodePath _extraKeysPath;
+    private readonly Dictionary<ZnodePath, ReadOnlyMemory<byte>> _desired = [];
+    private readonly SortedDictionary<string, string?> _extraKeys = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Keys are case-insensitive and paths are not, so a new key follows the spelling of the sections that exist.</summary>
+    private readonly Dictionary<string, ZnodePath> _spellings = new(StringComparer.OrdinalIgnoreCase);
+
+    private KeyTreeLayout(SettingLayer layer)
+    {
+        _layer = layer;
+        _extraKeysPath = layer.Root / ConfigurationSnapshot.ExtraKeysName;
+        foreach (ZnodePath path in layer.Znodes.Keys)
+            _spellings[path.Value] = path;
+    }
+
+    /// <summary>Returns the data of every znode that must exist for exactly these keys, including the root.</summary>
+    public static Dictionary<ZnodePath, ReadOnlyMemory<byte>> Plan(SettingLayer layer, Dictionary<string, string?> target)
+    {
+        var layout = new KeyTreeLayout(layer);
+        List<(string Key, ZnodePath Path)> empty = [];
+        foreach ((string key, string? value) in target.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
+        {
+            if (layout.Place(key, value) is { } path && value is "")
+                empty.Add((key, path));
+        }
+
+        // An empty znode is a key only while it has no children.
+        HashSet<ZnodePath> parents = layout.AddParents();
+        foreach ((string key, _) in empty.Where(entry => parents.Contains(entry.Path) && layout._desired[entry.Path].IsEmpty))
+            layout._extraKeys[key] = "";
+
+        if (layout._extraKeys.Count > 0)
+        {
+            IEnumerable<string> members =
+                layout._extraKeys.Select(static pair => $"  {JsonEditor.Quote(pair.Key)}: {JsonEditor.Quote(pair.Value)}");
+            layout._desired[layout._extraKeysPath] = Encoding.UTF8.GetBytes($"{{\n{string.Join(",\n", members)}\n}}\n");
+        }
+
+        return layout._desired;
+    }
+
+    /// <returns>The znode of the key, or null if it is among the extra keys.</returns>
+    private ZnodePath? Place(string key, string? value)
+    {
+        IReadOnlyList<ZnodePath> suppliers = _layer.Keys.GetPaths(key);
+        ZnodePath[] own = [.. suppliers.Where(path => path != _extraKeysPath)];
+        bool isInOwnZnode = own.Length > 0 && own[^1] == suppliers[^1];
+        bool isUnchanged = isInOwnZnode && _layer.Keys.Values[key] == value;
+
+        // The provider would remove a byte-order mark from the start of a znode.
+        bool fits = isUnchanged || value is not (null or ['\ufeff', ..]);
+        if (!fits || (own.Length > 0 ? own[^1] : NewPath(key)) is not { } chosen)
+        {
+            _extraKeys[key] = value;
+            return null;
+        }
+
+        foreach (ZnodePath path in own)
+            _desired[path] = _layer.Znodes[path].Data;
+        if (!isUnchanged)
+            _desired[chosen] = Encoding.UTF8.GetBytes(value!);
+        return chosen;
+    }
+
+    private ZnodePath? NewPath(string key)
+    {
+        string[] names = key.Split(SettingKeys.Delimiter);
+        if (Array.Exists(names, static name => name.Length == 0 || name.Contains('/') || ZnodePath.Violation("/" + name) is not null))
+            return null;
+
+        ZnodePath path = _layer.Root;
+        foreach (string name in names)
+        {
+            path /= name;
+            _spellings.TryAdd(path.Value, path);
+            path = _spellings[path.Value];
+        }
+
+        return string.Equals(_layer.Keys.GetKey(path), key, StringComparison.OrdinalIgnoreCase) ? path : (ZnodePath?)null;
+    }
+
+    private HashSet<ZnodePath> AddParents()
+    {
+        HashSet<ZnodePath> parents = [_layer.Root];
+        foreach (ZnodePath path in _desired.Keys)
+        {
+            ZnodePath parent = path.Parent;
+            while (parents.Add(parent))
+                parent = parent.Parent;
+        }
+
+        _desired[_layer.Root] = _layer.Znodes.GetValueOrDefault(_layer.Root)?.Data ?? ReadOnlyMemory<byte>.Empty;
+        foreach (ZnodePath parent in parents)
+            _desired.TryAdd(parent, ReadOnlyMemory<byte>.Empty);
+        return parents;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Globalization;
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Recipes;
+
+public sealed class RecipeCommandTests : IAsyncLifetime
+{
+    private static readonly string Program = Environment.ProcessPath!;
+
+    private TestTool _tool = null!;
+
+    public async ValueTask InitializeAsync() => _tool = await TestTool.StartAsync();
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Fact]
+    public async Task Locks_shows_the_holder_and_a_waiting_lock_command_that_leaves_when_interrupted()
+    {
+        const string Name = "jobs/100% 😀";
+        await using IDistributedLockHandle held = await _tool.Client.CreateLockProvider(new() { Identity = "\u001b[31m[red]" }).CreateLock(Name).AcquireAsync();
+        RunningCommand waiter = _tool.Start("lock", Name, "--identity", "second", "--", Program);
+        await UntilAsync(async () => (await _tool.SucceedAsync("locks")).Lines.Length == 3);
+
+        JsonElement found = (await _tool.SucceedAsync("locks", "--json")).Json.EnumerateArray().Single();
+        Assert.Equal(held.FencingToken.ToString(CultureInfo.InvariantCulture), found.GetProperty("holders")[0].GetProperty("fencingToken").GetString());
+        Assert.Equal("second", found.GetProperty("waiters")[0].GetProperty("identity").GetString());
+        Assert.Contains(@"holder  \x1b[31m[red]", (await _tool.SucceedAsync("locks", "/locks")).Lines[1], StringComparison.Ordinal);
+
+        (await waiter.InterruptAsync()).Expect(143);
+        await UntilAsync(async () => (await _tool.SucceedAsync("locks")).Lines.Length == 2);
+    }
+
+    [Fact]
+    public async Task Lock_times_out_and_names_the_holder()
+    {
+        await using IDistributedLockHandle held =
+            await _tool.Client.CreateLock("/py/job", new() { Identity = "first", Naming = ContenderNaming.Kazoo }).AcquireAsync();
+
+        CommandResult result = await _tool.RunAsync("lock", "/py/job", "--path", "--naming", "kazoo", "--timeout", "0", "--", Program);
+
+        Assert.Empty(result.Expect(ExitCodes.Timeout, "held by 'first'").Bytes);
+    }
+
+    [Theory]
+    [InlineData(127, "'no-such-program' was not found", "job", "--", "no-such-program")]
+    [InlineData(127, "sh -c", "job", "--", "echo hello")]
+    [InlineData(ExitCodes.Usage, "then '--'", "job")]
+    [InlineData(ExitCodes.Usage, "then '--'", "job", "echo", "hello")]
+    [InlineData(ExitCodes.Usage, "then '--'", "--", "echo", "hello")]
+    [InlineData(ExitCodes.Usage, "then '--'", "", "--", "echo")]
+    public async Task Lock_checks_the_command_before_it_takes_the_lock(int exitCode, string message, params string[] arguments)
+    {
+        (await _tool.RunAsync(["lock", .. arguments])).Expect(exitCode, message);
+
+        Assert.Null(await _tool.Client.ExistsAsync("/locks"));
+    }
+
+    [Fact]
+    public async Task Leaders_and_services_are_listed_and_unreadable_znodes_are_reported()
+    {
+        Assert.Empty((await _tool.RunAsync("leaders")).Expect(ExitCodes.Success, "No elections").Bytes);
+        await _tool.Client.CreateAsync("/closed", options: new() { Acl = [new(Permissions.Create, "world", "anyone")] });
+        await using ILeaderLatch latch = _tool.Client.CreateLeaderLatch("/leaders/billing", "node-1");
+        await latch.WaitForLeadershipAsync();
+        await using IServiceRegistration registration = _tool.Client.RegisterService(new() { Name = "orders", Id = "i1", Address = "h", Port = 81 });
+        await UntilAsync(async () => await _tool.Client.ExistsAsync("/services/orders/i1") is not null);
+
+        CommandResult leaders = (await _tool.RunAsync("leaders")).Expect(ExitCodes.Success, "may not read: /closed");
+        Assert.StartsWith("/leaders/billing  leader  node-1", leaders.Lines[1], StringComparison.Ordinal);
+        Assert.Equal("node-1", (await _tool.SucceedAsync("leaders", "--json")).Json[0].GetProperty("leader").GetProperty("identity").GetString());
+        Assert.Contains("http://h:81  up", (await _tool.SucceedAsync("services")).Lines[1], StringComparison.Ordinal);
+        Assert.Equal(81, (await _tool.SucceedAsync("services", "--json")).Json[0].GetProperty("instances")[0].GetProperty("port").GetInt32());
+        (await _tool.RunAsync("locks", "/closed")).Expect(ExitCodes.AccessDenied);
+    }
+
+    private static Task UntilAsync(Func<Task<bool>> condition) =>
+        Eventually.HoldsAsync(condition, TimeSpan.FromMinutes(1), static () => "The znodes did not reach the expected state.");
+}

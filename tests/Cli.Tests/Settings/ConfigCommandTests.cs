@@ -1,0 +1,268 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Cli.Tests.Settings;
+
+public sealed class ConfigCommandTests : IAsyncLifetime
+{
+    private const string AwkwardFile = """
+        // A comment before the document.
+        {
+          "Prices": { "Vat": 19.0, "Enabled": true, "Currency": "€", },
+          "Logging": { "LogLevel": { "Microsoft.AspNetCore": "Warning" } },
+          "Hosts": ["a", { "Name": "b" }, null],
+          "Empty": "", "Null": null, "NoItems": [], "NoMembers": {},
+          "Routes": { "/api/v1": 1, "https://host/": 2, "..": 3, "": 4, "😀": 5, "a%2Fb": 6, "a[0]": 7, "tab\t": 8 },
+          "Both": "value", "Both:Child": "child", "Blank": "", "Blank:Child": "child",
+          "Text": "\ufeffline 1\r\nline 2 "
+        }
+        """;
+
+    private TestTool _tool = null!;
+
+    public async ValueTask InitializeAsync() => _tool = await TestTool.StartAsync();
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Theory]
+    [InlineData(ConfigurationLayout.KeyPerZnode)]
+    [InlineData(ConfigurationLayout.JsonDocument)]
+    [InlineData(ConfigurationLayout.SpringCloud)]
+    public async Task Running_application_sees_what_the_file_provider_reads_and_what_get_shows(ConfigurationLayout layout)
+    {
+        string[] options = ["--root", "/apps/orders", "--layout", layout.ToString()];
+        await ConfigAsync(["set", "Prices:Vat", "7", .. options]);
+        using var application = (ConfigurationRoot)await Task.Run(() => new ConfigurationBuilder().AddCoordination(
+            _tool.Server.ConnectionString,
+            "/apps/orders",
+            source => (source.Layout, source.ReloadDelay, source.ConnectTimeout) = (layout, TimeSpan.Zero, TimeSpan.FromMinutes(1))).Build());
+        IConfigurationRoot expected = new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(AwkwardFile))).Build();
+
+        _tool.WithInput(AwkwardFile);
+        await ConfigAsync(["import", "-", .. options]);
+        await AssertAllAgreeAsync();
+        _tool.WithInput(AwkwardFile);
+        Assert.Empty((await ConfigAsync(["diff", "-", .. options])).Output);
+
+        foreach ((string key, string? value) in new[] { ("PRICES:vat", "21"), ("routes:/API/v1", "x"), ("Both", null), ("Null", "set"), ("Hosts", "") })
+        {
+            await ConfigAsync(["set", key, value ?? "--null", .. options]);
+            expected[key] = value;
+            await AssertAllAgreeAsync();
+        }
+
+        async Task AssertAllAgreeAsync()
+        {
+            var shown = (await ConfigAsync(["get", "--json", .. options])).Json.Deserialize<Dictionary<string, string?>>()!;
+            Assert.Equal(Dump(expected), Dump(new ConfigurationBuilder().AddInMemoryCollection(shown).Build()));
+            await Eventually.HoldsAsync(
+                () => Dump(application).SequenceEqual(Dump(expected)), TimeSpan.FromMinutes(1), () => string.Join('\n', Dump(application)));
+        }
+    }
+
+    [Fact]
+    public async Task Keys_are_case_insensitive_and_each_is_one_znode()
+    {
+        await ConfigAsync("set", "Prices:Vat", "19");
+        await ConfigAsync("set", "prices:VAT", "-21");
+        await ConfigAsync("set", "PRICES:Currency", "EUR");
+
+        Assert.Equal(["Currency", "Vat"], (await _tool.Client.GetChildrenAsync("/config/Prices")).Names.Order(StringComparer.Ordinal));
+        Assert.Equal("-21", (await ConfigAsync("get", "prices:vat")).Output);
+        Assert.Equal(["Prices:Currency=EUR", "Prices:Vat=-21"], (await ConfigAsync("get", "prices")).Lines);
+        (await _tool.RunAsync("config", "get", "Price")).Expect(ExitCodes.NotFound, "'Price' is not set");
+        (await _tool.RunAsync("config", "get", "--root", "/other")).Expect(ExitCodes.NotFound, "/other");
+        (await _tool.RunAsync("config", "set", "Prices:Vat")).Expect(ExitCodes.Usage, "exactly one");
+    }
+
+    [Fact]
+    public async Task Import_is_one_transaction_and_removes_keys_only_when_asked()
+    {
+        await ImportAsync("""{"Old": {"Deep": {"Key": 1}}, "Hosts": ["a", "b"], "Same": 1}""");
+        const string Next = """{"Hosts": ["c"], "Same": 1, "New": {"Password": "hunter2"}}""";
+
+        CommandResult dry = await ImportAsync(Next, "--prune", "--dry-run");
+        Assert.Equal(["~ Hosts:0", "- Hosts:1", "+ New:Password", "- Old:Deep:Key"], dry.Lines);
+        Assert.Null(await _tool.Client.ExistsAsync("/config/New"));
+        CommandResult diff = (await _tool.WithInput(Next).RunAsync("config", "diff", "-")).Expect(ExitCodes.CheckFailed);
+        Assert.Equal(["- Hosts:0=a", "+ Hosts:0=c", "- Hosts:1=b", "+ New:Password=hunter2", "- Old:Deep:Key=1"], diff.Lines);
+
+        (await ImportAsync(Next)).Expect(ExitCodes.Success, "Kept 2 keys");
+        Assert.Equal(
+            (await _tool.Client.ExistsAsync("/config/Hosts/0"))!.Value.Mzxid, (await _tool.Client.ExistsAsync("/config/New/Password"))!.Value.Czxid);
+
+        await ImportAsync(Next, "--prune");
+        Assert.Equal(["Hosts:0=c", "New:Password=hunter2", "Same=1"], (await ConfigAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("Same", "2")]
+    [InlineData("Section:Added", "1")]
+    public async Task Import_fails_as_a_whole_if_a_key_changes_after_it_was_read(string key, string value)
+    {
+        await ImportAsync("""{"Same": 1, "Section": {"Key": 1}}""");
+        await using var proxy = FaultProxy.Start(_tool.Server.ConnectionString);
+        using var edited = new ManualResetEventSlim();
+        var committing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        proxy.Filter = frame =>
+        {
+            if (frame.Direction == FrameDirection.ToServer && frame.Body.Span.IndexOf("new value"u8) >= 0 && committing.TrySetResult())
+                edited.Wait(TimeSpan.FromMinutes(1));
+            return FrameVerdict.Forward;
+        };
+        RunningCommand import = _tool.WithInput("""{"Same": 1, "Section": {"Key": "new value"}}""")
+            .Start("config", "import", "-", "--prune", "--server", proxy.ConnectionString);
+
+        await committing.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await ConfigAsync("set", key, value);
+        edited.Set();
+
+        (await import.WaitAsync()).Expect(ExitCodes.Conflict, "Nothing was changed");
+        Assert.Equal("1", (await ConfigAsync("get", "Section:Key")).Output);
+    }
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("json")]
+    public async Task Concurrent_sets_lose_nothing(string layout)
+    {
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(i => ConfigAsync("set", $"{(i % 2 == 0 ? "a" : "A")}:k{i}", "v", "--layout", layout)));
+
+        CommandResult all = await ConfigAsync("get");
+        Assert.Equal((5, ""), (all.Lines.Length, all.Error));
+    }
+
+    [Theory]
+    [InlineData("--prune")]
+    [InlineData("--dry-run")]
+    public async Task File_that_exceeds_one_transaction_is_refused(string option)
+    {
+        string file = JsonSerializer.Serialize(new { A = new string('a', 600_000), B = new string('b', 600_000) });
+
+        (await _tool.WithInput(file).RunAsync("config", "import", "-", option)).Expect(ExitCodes.Rejected, "Nothing was changed");
+
+        Assert.Null(await _tool.Client.ExistsAsync("/config"));
+    }
+
+    [Theory]
+    [InlineData("utf-8", true)]
+    [InlineData("utf-16", true)]
+    [InlineData("utf-16BE", false)]
+    [InlineData("iso-8859-1", false)]
+    public async Task File_is_read_in_the_encoding_that_it_was_saved_in(string name, bool hasMark)
+    {
+        var encoding = Encoding.GetEncoding(name);
+        byte[] mark = hasMark ? encoding.GetPreamble() : [];
+        await File.WriteAllBytesAsync(_tool.Directory.Combine("a b.json"), [.. mark, .. encoding.GetBytes("{\r\n \"Größe\": \"é\", // c\r\n}\r\n")]);
+
+        await ConfigAsync("import", "a b.json");
+
+        Assert.Equal(["Größe=é"], (await ConfigAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("{\"a\": 1,\n\"b\": hunter2}", "line 2")]
+    [InlineData("{\"a\": \"hunter2\", \"A\": 2}", "duplicate key")]
+    [InlineData("[\"hunter2\"]", "must be an object")]
+    [InlineData("", "is empty")]
+    public async Task Invalid_file_is_refused_without_quoting_its_values(string file, string reason)
+    {
+        CommandResult result = (await _tool.WithInput(file).RunAsync("config", "import", "-", "--prune")).Expect(ExitCodes.Usage, reason);
+
+        Assert.DoesNotContain("hunter2", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Damaged_document_is_reported_and_only_a_pruning_import_replaces_it()
+    {
+        await _tool.Client.CreateAsync("/config", "{\"a\": "u8.ToArray());
+
+        (await _tool.RunAsync("config", "get")).Expect(ExitCodes.DataRefused, "not valid JSON");
+        (await _tool.RunAsync("config", "set", "a", "1")).Expect(ExitCodes.DataRefused, "--prune");
+        await ImportAsync("""{"a": 1} // kept""", "--prune");
+
+        Assert.Equal("""{"a": 1} // kept""", (await _tool.Client.TryGetAsync("/config"))!.ReadText());
+    }
+
+    [Fact]
+    public async Task Compressed_document_stays_compressed()
+    {
+        await _tool.Client.CreateAsync("/config", ZnodeData.Gzip("""{"a": 1}"""u8.ToArray()));
+
+        await ConfigAsync("set", "a", "2");
+
+        Assert.Equal(ZnodeData.Gzip("""{"a": 2}"""u8.ToArray()).ToArray(), (await _tool.Client.TryGetAsync("/config"))!.Data.ToArray());
+    }
+
+    [Fact]
+    public async Task Spring_changes_go_to_the_most_specific_context()
+    {
+        await _tool.Client.CreateOrSetAsync("/config/application/db.url", "shared");
+        await _tool.Client.CreateOrSetAsync("/config/orders,prod/db.pool", "5");
+        string[] context = ["--application", "orders", "--profile", "prod"];
+
+        await ImportAsync("""{"db": {"pool": 9}}""", ["--prune", .. context]);
+
+        Assert.Equal("9", (await _tool.Client.TryGetAsync("/config/orders,prod/db.pool"))!.ReadText());
+        Assert.Equal(["db:pool=9", "db:url=shared"], (await ConfigAsync(["get", .. context])).Lines);
+    }
+
+    [Fact]
+    public async Task Rm_leaves_no_empty_section_and_asks_before_it_removes_one()
+    {
+        await ImportAsync("""{"A": {"B": {"C": 1}}, "D": {"E": 1, "x/y": 2}, "F": 1}""");
+
+        await ConfigAsync("rm", "a:b:c");
+        (await _tool.RunAsync("config", "rm", "D")).Expect(ExitCodes.Declined, "2 keys");
+        await ConfigAsync("rm", "D", "--yes");
+
+        Assert.Equal(["F"], (await _tool.Client.GetChildrenAsync("/config")).Names);
+    }
+
+    [Fact]
+    public async Task New_keys_get_the_ACL_of_their_section_also_under_a_new_chroot()
+    {
+        _tool.Variables["COORDINATION_SERVER"] += "/shop";
+        await ConfigAsync("set", "A", "1", "--root", "/");
+        Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
+        await _tool.Client.CreateAsync("/shop/config", options: new() { Acl = acl });
+
+        _tool.WithInput("secret\r\n");
+        await ConfigAsync("set", "Db:Password", "--file", "-");
+
+        Assert.Equal(acl, (await _tool.Client.GetAclAsync("/shop/config/Db/Password")).Entries);
+        Assert.Equal(["A=1", "config:Db:Password=secret"], (await ConfigAsync("get", "--root", "/")).Lines);
+    }
+
+    [Fact]
+    public async Task Watch_prints_each_transaction_as_one_event()
+    {
+        await ImportAsync("""{"A": 1, "B": 1}""");
+        RunningCommand watch = _tool.Start("config", "watch", "--json");
+        await watch.WaitForAsync("added");
+
+        await ImportAsync("""{"A": 2, "C": 3}""", "--prune");
+        await watch.WaitForAsync("removed");
+
+        string[] events = (await watch.InterruptAsync()).Lines;
+        Assert.Equal(2, events.Length);
+        Assert.Equal(
+            ["changed A", "removed B", "added C"],
+            JsonSerializer.Deserialize<JsonElement>(events[1]).GetProperty("changes").EnumerateArray()
+                .Select(static change => $"{change.GetProperty("change")} {change.GetProperty("key")}"));
+    }
+
+    /// <summary>Lists every key and section. A key with a null value is listed, and a missing key is not.</summary>
+    private static string[] Dump(IConfiguration configuration) =>
+        [.. configuration.AsEnumerable().Select(static pair => $"{pair.Key.ToUpperInvariant()}={pair.Value ?? "(null)"}").Order(StringComparer.Ordinal)];
+
+    private Task<CommandResult> ConfigAsync(params string[] arguments) => _tool.SucceedAsync(["config", .. arguments]);
+
+    private Task<CommandResult> ImportAsync(string file, params string[] options) =>
+        _tool.WithInput(file).SucceedAsync(["config", "import", "-", .. options]);
+}

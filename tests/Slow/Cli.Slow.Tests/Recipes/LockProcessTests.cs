@@ -1,0 +1,136 @@
+using System.Globalization;
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Recipes;
+
+/// <summary>Runs <c>coordination lock</c> as a process, with shell scripts as its commands.</summary>
+public sealed class LockProcessTests : IAsyncLifetime
+{
+    /// <summary>Prints the IDs of the shell, a child, and an orphan in a session of its own. The two ignore SIGTERM.</summary>
+    private const string StubbornFamily = """
+        trap '' TERM
+        orphan=$(setsid env -i sleep 600 >/dev/null 2>&1 & echo $!)
+        sleep 600 &
+        trap 'echo terminated; exit 3' TERM
+        echo "ids $$ $! $orphan"
+        wait
+        """;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly string Tool = Path.Combine(AppContext.BaseDirectory, "Coordination.Cli.dll");
+
+    private readonly TempDirectory _directory = new();
+    private EmbeddedServer _server = null!;
+    private CoordinationClient _client = null!;
+
+    private IDistributedLock Job => _client.CreateLockProvider().CreateLock("job");
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await EmbeddedServer.StartAsync();
+        _client = CoordinationClient.Create(_server.ConnectionString, static options =>
+            options.SessionTimeout = options.OperationTimeout = TimeSpan.FromMinutes(1));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _server.DisposeAsync();
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task Command_gets_its_arguments_the_streams_and_the_token_and_decides_the_exit_code()
+    {
+        await using RunningProcess tool = Start(
+            """echo "token $COORDINATION_FENCING_TOKEN"; read -r line; printf '[%s]' "$line" "$@"; yes | head -n 1; exit 42""",
+            arguments: ["--json", "--", "a  b", "", "@file", "--help"]);
+        string token = await tool.WaitForLineAsync(static line => line.StartsWith("token", StringComparison.Ordinal), Limit);
+        Assert.Equal($"token {(await Job.InspectAsync()).Holder!.FencingToken}", token);
+
+        await tool.WriteInputAsync("input\n");
+        await tool.WaitForExitAsync().WaitAsync(Limit);
+
+        Assert.Equal((42, $"{token}\n[input][--json][--][a  b][][@file][--help]y", ""), (tool.ExitCode, tool.Output.TrimEnd(), tool.Error));
+        Assert.Null((await Job.InspectAsync()).Holder);
+    }
+
+    [Fact]
+    public async Task Signal_is_forwarded_and_the_lock_is_held_until_the_command_ends()
+    {
+        await using RunningProcess tool = Start("trap 'echo cleaning; read -r line; exit 7' TERM; sleep 600 & echo \"ids $!\"; wait");
+        int[] ids = await IdsAsync(tool);
+
+        tool.Signal(PosixSignalNumber.Terminate);
+        await tool.WaitForTextAsync("cleaning", Limit);
+        Assert.Null(await Job.TryAcquireAsync());
+        await tool.WriteInputAsync("\n");
+
+        await using IDistributedLockHandle next = await Job.AcquireAsync(Limit);
+        Assert.DoesNotContain(ids, IsRunning);
+        await tool.WaitForExitAsync().WaitAsync(Limit);
+        Assert.Equal(7, tool.ExitCode);
+    }
+
+    [Fact]
+    public async Task Deleted_lock_stops_the_command_and_all_its_descendants()
+    {
+        await using RunningProcess tool = Start(StubbornFamily);
+        int[] ids = await IdsAsync(tool);
+
+        await _client.DeleteAsync((await Job.InspectAsync()).Holder!.Path);
+        await tool.WaitForExitAsync().WaitAsync(Limit);
+
+        Assert.Equal(ExitCodes.LockLost, tool.ExitCode);
+        Assert.Contains("terminated", tool.Output, StringComparison.Ordinal);
+        Assert.Contains("Lost the lock 'job'", tool.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(ids, IsRunning);
+    }
+
+    [Fact]
+    public async Task Command_of_a_disconnected_holder_is_gone_before_the_next_holder_starts()
+    {
+        await using var proxy = FaultProxy.Start(_server.ConnectionString);
+        await using RunningProcess tool = Start(StubbornFamily, proxy.ConnectionString);
+        int[] ids = await IdsAsync(tool);
+
+        proxy.BlackHole();
+        await using IDistributedLockHandle next = await Job.AcquireAsync(Limit);
+
+        Assert.DoesNotContain(ids, IsRunning);
+        await tool.WaitForExitAsync().WaitAsync(Limit);
+        Assert.Equal(ExitCodes.LockLost, tool.ExitCode);
+    }
+
+    private static bool IsRunning(int id)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{id}/stat").Split(") ")[^1][0] is not ('Z' or 'X');
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    private static async Task<int[]> IdsAsync(RunningProcess tool)
+    {
+        string line = await tool.WaitForLineAsync(static line => line.StartsWith("ids ", StringComparison.Ordinal), Limit);
+        int[] ids = [.. line.Split(' ').Skip(1).Select(static id => int.Parse(id, CultureInfo.InvariantCulture))];
+        Assert.All(ids, static id => Assert.True(IsRunning(id)));
+        return ids;
+    }
+
+    private RunningProcess Start(string script, string? server = null, string[]? arguments = null)
+    {
+        LinuxOnly.Require();
+        return RunningProcess.Start(
+            "dotnet",
+            [Tool, "lock", "job", "--server", server ?? _server.ConnectionString, "--connect-timeout", "60s", "--", "sh", "-c", script, "sh", .. arguments ?? []],
+            new() { WorkingDirectory = _directory.Path, Environment = new Dictionary<string, string?> { ["HOME"] = _directory.Path } });
+    }
+}
