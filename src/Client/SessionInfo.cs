@@ -39,9 +39,10 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// or restored from a backup.
     /// </summary>
     /// <remarks>
-    /// Znodes may be missing or outdated. Fencing tokens restart below values that were already issued, so a resource that checks them
-    /// rejects new owners until you reset its stored token. <see cref="ICoordinationClient.SessionChanges"/> reports the reset as a
-    /// separate change, immediately after the <see cref="SessionState.Connected"/> change.
+    /// Znodes may be missing or outdated. After a restore with the <c>restore</c> command, fencing tokens keep increasing. In every other
+    /// case they restart below values that were already issued, so a resource that checks them rejects new owners until you reset its
+    /// stored token. <see cref="ICoordinationClient.SessionChanges"/> reports the reset as a separate change after the
+    /// <see cref="SessionState.Connected"/> change, and before any call completes in the new session.
     /// </remarks>
     public bool HistoryWasReset { get; init; }
 

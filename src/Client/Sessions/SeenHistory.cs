@@ -14,6 +14,12 @@ internal sealed class SeenHistory(TimeSpan patience)
     /// <summary>The highest zxid of any reply. Carried into new sessions too: the client must never see an older state than it has seen.</summary>
     public long LastZxid { get; private set; }
 
+    /// <summary>Whether the servers were restored from a backup before the current session.</summary>
+    public RestoreCheck Restore { get; } = new();
+
+    /// <summary>Whether servers have refused handshakes since the last established connection, as they do after a restore.</summary>
+    public bool WasRefused { get; set; }
+
     /// <summary>What the next handshake offers.</summary>
     public long Offer => _offersZero ? 0 : LastZxid;
 
@@ -46,8 +52,12 @@ internal sealed class SeenHistory(TimeSpan patience)
         if (_offersZero)
             (ToCompare, LastZxid) = (LastZxid, 0);
         _offersZero = _isZeroDue = false;
+        WasRefused |= IsRefused;
         _refusedSince = null;
     }
+
+    /// <summary>A server has created a session.</summary>
+    public void SessionCreated() => Restore.SessionCreated(Math.Max(LastZxid, ToCompare));
 
     /// <summary>A request was answered.</summary>
     /// <param name="zxid">The zxid of the answer; what is no zxid is below 1.</param>

@@ -61,6 +61,8 @@ internal sealed partial class SessionDriver
     {
         HandshakeResult result = session.EndHandshake(response, now);
         _isNewSession = result == HandshakeResult.Created;
+        if (_isNewSession)
+            session.Seen.SessionCreated();
         switch (result)
         {
             case HandshakeResult.Created or HandshakeResult.Resumed or HandshakeResult.AttachedToClose when sasl is not null:
@@ -108,12 +110,31 @@ internal sealed partial class SessionDriver
         credentials.SendAll(connection, now);
         requests.RestoreWatches(connection, now);
         publisher.Connected(session, connection);
-        if (session.Seen.ToCompare != 0)
-            requests.WritePing(connection, now);
+        CheckHistory(connection, now);
         if (session.IsReadOnly)
             connector.ReadWriteSearch.Start(connector.Servers, LeaveReadOnlyServer);
         requests.Watches.Reconnected();
         connector.Succeeded();
+    }
+
+    /// <summary>Asks what the servers' history has become, ahead of the queued requests. Otherwise an idle client would learn it late.</summary>
+    private void CheckHistory(ServerConnection connection, TimeSpan now)
+    {
+        SeenHistory seen = session.Seen;
+        if (seen.ToCompare != 0 || (seen.WasRefused && seen.Restore.NeedsResponse))
+            requests.WritePing(connection, now);
+        seen.WasRefused = false;
+        if (seen.Restore.NeedsIdentity)
+            requests.Write(connection, new IdentityRequest(identity => ReportRestore(seen.Restore.IdentityRead(identity))), now);
+    }
+
+    private void ReportRestore(bool wasRestored)
+    {
+        if (!wasRestored)
+            return;
+
+        log.HistoryRestored();
+        publisher.HistoryWasReset();
     }
 
     private void LeaveReadOnlyServer(IPEndPoint writable, string host)

@@ -231,6 +231,8 @@ internal sealed partial class SessionDriver(
         ReplyHeader header = ReplyHeader.Read(ref reader);
         if (session.Seen.ToCompare != 0 && connection.Stage == ConnectionStage.Established)
             CompareHistory(header.Zxid);
+        if (session.Seen.Restore.NeedsResponse && connection.Stage == ConnectionStage.Established)
+            ReportRestore(session.Seen.Restore.Responded(header.Zxid));
         if (header.Xid == WellKnownXid.Auth)
         {
             HandleCredentialReply(header, now);

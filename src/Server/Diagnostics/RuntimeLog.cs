@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages about slow requests and restores: 830 to 849.</summary>
+/// <summary>Messages about slow requests, restores and retained history: 830 to 849, and 930 to 959.</summary>
 internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
 {
     private const int SlowRequestsPerInterval = 10;
@@ -24,10 +24,16 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
 
     public void Restored(Zxid snapshot, Zxid last, TimeSpan hold) => LogRestored(logger, snapshot, last, hold);
 
-    public void SessionHeld(IPEndPoint remote, TimeSpan remaining)
+    public void SessionHeld(IPEndPoint remote)
     {
         if (throttle.MaySay(nameof(SessionHeld)))
-            LogSessionHeld(logger, remote, remaining);
+            LogSessionHeld(logger, remote);
+    }
+
+    public void HistoryShortened(TimeSpan remaining)
+    {
+        if (throttle.MaySay(nameof(HistoryShortened)))
+            LogHistoryShortened(logger, remaining);
     }
 
     /// <summary>A client chooses the path, and even an invalid one is logged. It must not be able to forge or flood a log line.</summary>
@@ -60,6 +66,11 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
     private static partial void LogRestored(ILogger logger, Zxid snapshot, Zxid zxid, TimeSpan hold);
 
     [LoggerMessage(832, LogLevel.Information,
-        "Rejected {Remote}: after a restore, no session is opened until the earlier ones have timed out, in {Remaining}. See docs/backup.md")]
-    private static partial void LogSessionHeld(ILogger logger, IPEndPoint remote, TimeSpan remaining);
+        "Rejected {Remote}: after a restore, no session is opened until the earlier ones have timed out (maxSessionTimeout). See docs/backup.md")]
+    private static partial void LogSessionHeld(ILogger logger, IPEndPoint remote);
+
+    [LoggerMessage(930, LogLevel.Warning,
+        "The disk is too small for coordination.retainHistoryInMinutes, so the oldest history was deleted. A restore can go back {Remaining}. "
+        + "Enlarge the disk or lower the setting")]
+    private static partial void LogHistoryShortened(ILogger logger, TimeSpan remaining);
 }

@@ -1,5 +1,7 @@
+using Coordination.Server.Diagnostics;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Storage;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Hosting;
 
@@ -19,6 +21,11 @@ internal static class ComponentOptions
         ForceSync = options.ForceSync,
         MaxEntryLength = Math.Max(options.MaxTransactionSize, 64 << 20),
     };
+
+    public static HistoryPolicy? History(CoordinationServerOptions options, MonotonicClock clock, ServerLog log) =>
+        options.HistoryRetention > TimeSpan.Zero
+            ? new HistoryPolicy(options.HistoryRetention, options.DiskReserve, () => clock.Now.WallMilliseconds, log.Runtime.HistoryShortened)
+            : null;
 
     public static TrafficLimits Traffic(CoordinationServerOptions options) => new()
     {

@@ -8,6 +8,7 @@ using Coordination.Server.Network.Ensemble;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
+using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
@@ -59,6 +60,8 @@ internal sealed class Member : IAsyncDisposable
         // A test's clock can jump or stand still, so it cannot time the network or a pause.
         if (surroundings.TimeIsGiven)
             Settings = Settings with { HeartbeatTimeout = 0, ElectionTimeout = 0 };
+        else
+            store.WaitBeforeEpoch = epoch => RestoreEpoch.WaitBefore(epoch, surroundings.Time.GetUtcNow().ToUnixTimeMilliseconds());
         _gate = surroundings.Gate;
         _statusChanged = surroundings.StatusChanged;
         _addresses = new OwnAddresses(surroundings);

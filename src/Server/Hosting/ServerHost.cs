@@ -40,7 +40,7 @@ internal sealed class ServerHost : IAsyncDisposable
         _isTimeGiven = clock.IsGiven;
         _log = new ServerLog(surroundings.Loggers.CreateLogger("Coordination.Server"), clock);
         _log.Prepare();
-        StorageOptions storage = ComponentOptions.Storage(options);
+        StorageOptions storage = ComponentOptions.Storage(options) with { History = ComponentOptions.History(options, clock, _log) };
         TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, surroundings.Time) : null;
         ExpectedData.Require(disk, storage, options);
         _member = Member.Open(options, disk, storage, _log, surroundings);
@@ -76,7 +76,6 @@ internal sealed class ServerHost : IAsyncDisposable
                 Purge = options.PurgeOldFiles,
                 Reserve = new DiskReserve(surroundings.Disk, ComponentOptions.Storage(options), options.DiskReserve),
                 ReserveCheckInterval = options.DiskReserveCheckInterval,
-                Hold = SessionHold.Open(disk, storage, clock),
                 Member = _member?.SeamsOver(poll),
             });
             Facts = facts;

@@ -14,8 +14,8 @@ namespace Coordination.Server.Replication;
 /// </summary>
 internal static class EnsembleIdentity
 {
-    private const string Path = "/zookeeper";
-    private const int ChosenVersion = 1;
+    private const string Path = RestoredHistory.IdentityPath;
+    private const int ChosenVersion = RestoredHistory.IdentityVersion;
 
     private static ReadOnlySpan<byte> Prefix => "ensemble="u8;
 
@@ -42,8 +42,13 @@ internal static class EnsembleIdentity
         if (!znode.Exists || znode.Stat.Version != 0)
             return null;
 
-        byte[] data = [.. Prefix, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
+        byte[] data = ValueOf(id);
         pending.SetData(znode, data, ChosenVersion);
         return new SetDataTransaction(OpCode.SetData, Path, data, ChosenVersion);
     }
+
+    /// <summary>The transaction that gives a restored tree a new identity, whatever the znode held before.</summary>
+    public static TransactionRecord Replace(Guid id) => new SetDataTransaction(OpCode.SetData, Path, ValueOf(id), ChosenVersion);
+
+    private static byte[] ValueOf(Guid id) => [.. Prefix, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
 }

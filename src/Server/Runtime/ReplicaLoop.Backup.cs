@@ -37,10 +37,7 @@ internal sealed partial class ReplicaLoop
         {
             try
             {
-                RecoveredState state = install(_dependencies);
-                Zxid last = state.LastZxid;
-                Resume(state);
-                result.SetResult(last);
+                Resume(install(_dependencies));
             }
             catch (BackupException e)
             {
@@ -54,7 +51,11 @@ internal sealed partial class ReplicaLoop
             if (_lifetime.HasEnded)
                 return;
             if (state is not null)
+            {
                 _replica.Restore(state);
+                result.SetResult(state.LastZxid);
+            }
+
             SetRestoring(false);
         }));
     }
@@ -62,7 +63,7 @@ internal sealed partial class ReplicaLoop
     /// <summary>Stops or resumes every source of transactions and snapshots: clients, session expiry and container cleanup.</summary>
     private bool SetRestoring(bool isRestoring)
     {
-        _dependencies.Hold!.IsRestoring = _ticks.IsPaused = isRestoring;
+        _dependencies.Restore.IsRestoring = _ticks.IsPaused = isRestoring;
         if (isRestoring)
         {
             _snapshots.Bar();

@@ -97,7 +97,6 @@ internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
     {
         _syncs.CheckForHang();
         _reserve.CheckPeriodically();
-        _dependencies.Hold?.RemoveIfOver();
     }
 
     /// <summary>Called by the log thread while an fsync blocks the loop thread. The input makes the new thread finish the iteration's work.</summary>

@@ -44,8 +44,8 @@ internal sealed record ReplicaLoopDependencies
     /// <summary>Whether old files are deleted after each snapshot, and when the disk has no space for one.</summary>
     public bool Purge { get; init; }
 
-    /// <summary>Delays new sessions after a restore. A loop without it cannot restore.</summary>
-    public SessionHold? Hold { get; init; }
+    /// <summary>Whether a restore is replacing the data.</summary>
+    public RestoreStatus Restore { get; } = new();
 
     /// <summary>Null on a standalone server.</summary>
     public MemberDependencies? Member { get; init; }

@@ -212,6 +212,8 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         List<SnapshotFile> whole = all.FindAll(file => !Recovery.Damaged.Contains(file.Path) && _snapshots.LooksWhole(file));
         List<(Zxid First, string Path)> logs = Reader.Files();
         List<string> doomed = Retention.Plan(whole, all, logs, _options.SnapRetainCount);
+        if (_options.History is { } history)
+            new HistoryRetention(_disk, _options, history).Keep(doomed, whole, logs);
         KeepForOthers(doomed, logs, forLagging);
         return doomed;
     }

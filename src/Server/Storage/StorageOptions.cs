@@ -21,6 +21,9 @@ internal sealed record StorageOptions
     /// <summary>How many snapshots to keep, with the logs they need; 0 keeps everything.</summary>
     public int SnapRetainCount { get; init; } = 3;
 
+    /// <summary>Keeps more files for a point-in-time restore; null keeps none.</summary>
+    public HistoryPolicy? History { get; init; }
+
     /// <summary>False skips the sync before a transaction is acknowledged: a power loss then loses acknowledged writes.</summary>
     public bool ForceSync { get; init; } = true;
 

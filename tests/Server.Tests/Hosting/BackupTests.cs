@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Sessions;
 using Coordination.Server.Storage;
 using Coordination.Testing;
 
@@ -54,13 +55,12 @@ public sealed class BackupTests : IDisposable
         Assert.Null(await holder.ReadReplyAsync());
         using (RawClient back = await RawClient.ConnectAsync(server.Endpoint, 30_000, holder.Session.SessionId, holder.Session.Password))
             Assert.Equal(0, back.Session.SessionId);
-        _time.Advance(Hold);
+        await EndHoldAsync(server, Hold);
         await CreateAsync(server, "/after");
         Assert.Equal(["after", "kept", "zookeeper"], await ChildrenAsync(server));
 
         await KillAsync(server);
         await using TestServer restarted = await StartAsync();
-        _time.Advance(Hold);
         Assert.Equal(["after", "kept", "zookeeper"], await ChildrenAsync(restarted));
     }
 
@@ -76,13 +76,18 @@ public sealed class BackupTests : IDisposable
         await KillAsync(server);
         await using TestServer restarted = await StartAsync();
         Assert.False(await restarted.OpensSessionAsync());
-        _time.Advance(Hold);
-        Assert.True(await restarted.OpensSessionAsync());
-        await Eventually.HoldsAsync(
-            () => !File.Exists(_directory.Combine(SessionHold.FileName)),
-            TimeSpan.FromMinutes(1),
-            static () => "the file of the hold was not deleted",
-            TestContext.Current.CancellationToken);
+        _time.Advance(Hold - TimeSpan.FromMilliseconds(1));
+        Assert.False(await restarted.OpensSessionAsync());
+        await EndHoldAsync(restarted, TimeSpan.FromMilliseconds(1));
+    }
+
+    [Fact]
+    public async Task No_client_can_resume_the_session_that_stands_for_the_hold()
+    {
+        await using TestServer server = await StartAsync();
+        await server.Host.RestoreAsync((await server.Host.SnapshotAsync()).File);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => RawClient.ConnectAsync(server.Endpoint, 30_000, RestoreHold.SessionId, new byte[16]));
     }
 
     [Fact]
@@ -95,8 +100,7 @@ public sealed class BackupTests : IDisposable
         await server.Host.RestoreAsync((await source.Host.SnapshotAsync()).File);
         _time.Advance(TimeSpan.FromSeconds(59));
         Assert.False(await server.OpensSessionAsync());
-        _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(await server.OpensSessionAsync());
+        await EndHoldAsync(server, TimeSpan.FromSeconds(1));
     }
 
     [Fact]
@@ -109,7 +113,7 @@ public sealed class BackupTests : IDisposable
         foreach (TestServer target in new[] { server, server, replacement })
         {
             await target.Host.RestoreAsync(file);
-            _time.Advance(Hold);
+            await EndHoldAsync(target, Hold);
             Zxid next = await CreateAsync(target, "/lock");
             Assert.True(next.Epoch > token.Epoch, $"{next} follows {token}");
             token = next;
@@ -188,7 +192,7 @@ public sealed class BackupTests : IDisposable
 
         await server.Host.RestoreAsync(file);
         await writes;
-        _time.Advance(Hold);
+        await EndHoldAsync(server, Hold);
         Assert.Equal(["zookeeper"], await ChildrenAsync(server));
 
         async Task WriteUntilDisconnectedAsync()
@@ -251,6 +255,14 @@ public sealed class BackupTests : IDisposable
         return server.Host.KillAsync();
     }
 
+    /// <summary>Like any session, the hold expires at the next tick after its timeout.</summary>
+    private Task EndHoldAsync(TestServer server, TimeSpan remaining)
+    {
+        _time.Advance(remaining + TestServer.Options(_directory.Path).TickTime);
+        return Eventually.HoldsAsync(
+            server.OpensSessionAsync, TimeSpan.FromMinutes(1), static () => "the hold did not end", TestContext.Current.CancellationToken);
+    }
+
     private string[] Files() =>
     [
         .. new DirectoryInfo(_directory.Path).GetFiles("*", SearchOption.AllDirectories)
@@ -261,7 +273,6 @@ public sealed class BackupTests : IDisposable
     private Task<TestServer> StartAsync(TempDirectory? directory = null, Action<CoordinationServerOptions>? configure = null, IDisk? disk = null)
     {
         CoordinationServerOptions options = TestServer.Options((directory ?? _directory).Path);
-        options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(50);
         configure?.Invoke(options);
         return TestServer.StartAsync(options, disk, _time);
     }

@@ -74,7 +74,7 @@ public sealed class StorageEngineTests : IDisposable
         }
 
         Assert.Equal(["", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"], paths);
-        Assert.Equal(new SnapshotTrailer(true, new Zxid(7), 1371985504, null), reader.Complete());
+        Assert.Equal(new SnapshotTrailer(true, new Zxid(7), 1371985504, null) { HasDigestBlock = true }, reader.Complete());
     }
 
     [Fact]

@@ -77,6 +77,13 @@ public sealed partial class CoordinationServerOptions
     /// <value>3 or more. Default: 3.</value>
     public int SnapshotsToKeep { get; set; } = 3;
 
+    /// <summary>
+    /// How far back a point-in-time restore must be able to go (<c>coordination.retainHistoryInMinutes</c>). Purging keeps the snapshots and
+    /// logs for this period, unless the disk gets close to its reserve.
+    /// </summary>
+    /// <value>0 to 10 years. With 0, only <see cref="SnapshotsToKeep"/> applies. Default: 0.</value>
+    public TimeSpan HistoryRetention { get; set; }
+
     /// <summary>Whether old files are purged after each snapshot. Setting <c>autopurge.purgeInterval</c> to 0 turns this off.</summary>
     /// <value>Default: true.</value>
     public bool PurgeOldFiles { get; set; } = true;

@@ -49,6 +49,10 @@ internal static class DataSettings
             "The maximum amount of log written between snapshots. 0 or less means no limit."),
         Setting.Number("autopurge.snapRetainCount", "snapshots", (3, int.MaxValue), o => o.SnapshotsToKeep, (o, v) => o.SnapshotsToKeep = (int)v,
             "The number of snapshots to keep, with the logs that they need. Only one is kept when the disk is nearly full."),
+        Setting.Number("coordination.retainHistoryInMinutes", "minutes", (0, 5_256_000), o => (long)Math.Floor(o.HistoryRetention.TotalMinutes),
+            (o, v) => o.HistoryRetention = TimeSpan.FromMinutes(v),
+            "How far back a [point-in-time restore](backup.md#keep-history) can go. Purging keeps the snapshots and logs for this period, "
+            + "unless the disk gets close to its reserve. 0 keeps no extra files."),
         WithUnits(Setting.Number("autopurge.purgeInterval", "", (0, int.MaxValue), o => o.PurgeOldFiles ? 1 : 0, (o, v) => o.PurgeOldFiles = v > 0,
             "0 keeps all files. Any greater value deletes obsolete files after each snapshot and when the disk is nearly full; the "
             + "interval itself is ignored.")

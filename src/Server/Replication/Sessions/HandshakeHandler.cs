@@ -24,6 +24,13 @@ internal sealed class HandshakeHandler(
             return;
         }
 
+        // A handshake can have waited while the restored state arrived from a leader. No client may resume or close the hold itself.
+        if (request.SessionId is 0 or RestoreHold.SessionId && RestoreHold.Find(applied.State.Sessions) is not null)
+        {
+            connections.Close(link, CloseReason.NotServing, TraceKind.SessionRefused, "the sessions from before a restore have not timed out yet");
+            return;
+        }
+
         context.Statistics.ConnectionRequests++;
         ReplicaOptions options = context.Options;
         int timeout = Math.Clamp(request.TimeoutMilliseconds, options.EffectiveMinSessionTimeout, options.EffectiveMaxSessionTimeout);

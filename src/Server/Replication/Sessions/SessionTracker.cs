@@ -45,6 +45,9 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     /// <summary>Gives every global session its full timeout, because a new leader does not know when each was last active.</summary>
     public void RenewAll()
     {
+        // A backup does not know the sessions that opened after it. They can have had any timeout up to the maximum.
+        if (RestoreHold.Find(applied.State.Sessions) is { } hold)
+            hold.NegotiatedMilliseconds = Math.Max(hold.TimeoutMilliseconds, context.Options.EffectiveMaxSessionTimeout);
         foreach (Session session in applied.State.Sessions.Ordered())
             _expiry.Touch(session, context.Now);
     }

@@ -40,8 +40,8 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
         if (loop.Learners is not null)
         {
             throw new BackupException(BackupFailure.EnsembleMember,
-                "This server is a member of an ensemble, and a restore would make it diverge from the others. Restore the snapshot on a "
-                + "standalone server, and build a new ensemble from that server. See docs/backup.md.");
+                "This server is a member of an ensemble, and a restore would make it diverge from the others. Stop all members, and "
+                + "build their data directories with 'coordination restore'. See docs/backup.md.");
         }
 
         TaskCompletionSource command = await BeginCommandAsync(cancellationToken).ConfigureAwait(false);
@@ -53,10 +53,9 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
             cancellationToken.ThrowIfCancellationRequested();
             Zxid last = await loop.RestoreAsync(dependencies =>
             {
-                SessionHold hold = dependencies.Hold!;
-                RestoreInstaller installer = new(dependencies.Storage, disk, storage, hold, dependencies.Clock);
-                RecoveredState state = installer.Install(content, newest, longestTimeout);
-                dependencies.Log.Runtime.Restored(newest, state.LastZxid, TimeSpan.FromMilliseconds(hold.Remaining));
+                RestoreInstaller installer = new(dependencies.Storage, disk, storage);
+                RecoveredState state = installer.Install(content, newest, longestTimeout, dependencies.Clock.Now.WallMilliseconds);
+                dependencies.Log.Runtime.Restored(newest, state.LastZxid, RestoredState.HoldOf(state));
                 return state;
             }).ConfigureAwait(false);
             return last.Value;

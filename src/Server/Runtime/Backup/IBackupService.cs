@@ -41,6 +41,9 @@ internal enum BackupFailure
     /// <summary>The server is a member of an ensemble, which a restore would make diverge.</summary>
     EnsembleMember,
 
+    /// <summary>The snapshots and logs do not reach the requested point.</summary>
+    OutsideHistory,
+
     /// <summary>Another snapshot or restore command is running.</summary>
     Busy,
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Sessions;
 using Coordination.Server.Statistics;
 
 namespace Coordination.Server.Runtime.Clients;
@@ -18,7 +19,7 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
     private readonly TrafficLimits _limits = dependencies.Limits;
     private readonly ServerLog _log = dependencies.Log;
     private readonly ServerMetrics _metrics = dependencies.Metrics;
-    private readonly SessionHold? _hold = dependencies.Hold;
+    private readonly RestoreStatus _restore = dependencies.Restore;
     private readonly ConnectionThrottle _throttle =
         new(dependencies.Limits.Throttle, dependencies.Chance, now: 0, dependencies.Limits.OpensLocalSessions);
 
@@ -69,9 +70,9 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
     private bool AdmitHandshake(ConnectedClient client, ReadOnlySpan<byte> frame, long now)
     {
         bool isNew = frame.Length < SessionIdOffset + sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(frame[SessionIdOffset..]) == 0;
-        if (_hold is not null && (_hold.IsRestoring || (isNew && _hold.Remaining > 0)))
+        if (_restore.IsRestoring || (isNew && RestoreHold.Find(replica.State.Sessions) is not null))
         {
-            _log.Runtime.SessionHeld(client.Connection.RemoteAddress, TimeSpan.FromMilliseconds(_hold.Remaining));
+            _log.Runtime.SessionHeld(client.Connection.RemoteAddress);
         }
         else if (isNew && !replica.HasRoomForSessions && !_limits.OpensLocalSessions)
         {

@@ -63,6 +63,12 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <summary>The epoch of the last leader that this member synchronized with.</summary>
     public int CurrentEpoch => Epochs.Current;
 
+    /// <summary>
+    /// How long to delay accepting an epoch. It keeps the elections of a restored ensemble from outrunning the clock, from which the next
+    /// restore takes its epoch.
+    /// </summary>
+    public Func<int, TimeSpan>? WaitBeforeEpoch { get; set; }
+
     /// <inheritdoc/>
     public bool IsSnapshotDue => Engine.IsSnapshotDue;
 
@@ -98,6 +104,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <inheritdoc/>
     public void SaveEpochs(int accepted, int current)
     {
+        if (accepted > Epochs.Accepted && WaitBeforeEpoch?.Invoke(accepted) is { Ticks: > 0 } wait)
+            Thread.Sleep(wait);
         Engine.RequireDirectories();
         Epochs.Save(accepted, current);
     }

@@ -97,6 +97,13 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
         return files;
     }
 
+    /// <summary>The time of the first transaction in a file, or null if there is no readable one.</summary>
+    public static long? FirstTime(IDisk disk, string path, int maxEntryLength)
+    {
+        using LogSegmentReader reader = new(disk.Open(path, DiskOpenMode.Read), maxEntryLength);
+        return reader.Read() == LogReadStatus.Record ? LogRecord.TimeOf(reader.Entry) : null;
+    }
+
     /// <summary>Goes through files entry by entry, also while the log grows.</summary>
     public LogCursor OpenCursor(List<(Zxid First, string Path)> files, Zxid upTo) => new(disk, files, upTo, maxEntryLength);
 

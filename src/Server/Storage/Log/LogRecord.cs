@@ -22,9 +22,13 @@ internal static class LogRecord
     public const byte EndMarker = 0x42;
 
     private const int ZxidOffset = 12;
+    private const int TimeOffset = 20;
 
     /// <summary>The transaction an entry is about.</summary>
     public static Zxid ZxidOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadInt64BigEndian(entry[ZxidOffset..]));
+
+    /// <summary>The leader's Unix time in an entry, in milliseconds.</summary>
+    public static long TimeOf(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadInt64BigEndian(entry[TimeOffset..]);
 
     /// <summary>The checksum and the length that precede an entry.</summary>
     public static (long Checksum, int Length) ReadPrefix(ReadOnlySpan<byte> prefix) =>

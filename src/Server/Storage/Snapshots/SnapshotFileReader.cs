@@ -11,7 +11,11 @@ namespace Coordination.Server.Storage;
 /// <param name="DigestZxid">The transaction the digest belongs to.</param>
 /// <param name="Digest">The tree's digest, version 2.</param>
 /// <param name="LastZxid">Apache 3.9's last transaction at the end of writing; the name of the file decides, not this.</param>
-internal readonly record struct SnapshotTrailer(bool HasDigest, Zxid DigestZxid, long Digest, Zxid? LastZxid);
+internal readonly record struct SnapshotTrailer(bool HasDigest, Zxid DigestZxid, long Digest, Zxid? LastZxid)
+{
+    /// <summary>Whether there is a digest block, even an empty one.</summary>
+    public bool HasDigestBlock { get; init; }
+}
 
 /// <summary>
 /// Reads one snapshot front to back: the header at once, the body on demand, then <see cref="Complete"/> for the seals. Every length is
@@ -90,7 +94,8 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
         Zxid digestZxid = Zxid.Zero;
         long digest = 0;
         Zxid? lastZxid = null;
-        if (Remaining() is > 0 and not (LastZxidLength + SealLength))
+        bool hasDigestBlock = Remaining() is > 0 and not (LastZxidLength + SealLength);
+        if (hasDigestBlock)
         {
             digestZxid = new Zxid(ReadInt64());
             int version = ReadInt32();
@@ -108,7 +113,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
             CheckSeal();
         }
 
-        return new SnapshotTrailer(hasDigest, digestZxid, digest, lastZxid);
+        return new SnapshotTrailer(hasDigest, digestZxid, digest, lastZxid) { HasDigestBlock = hasDigestBlock };
     }
 
     /// <summary>

@@ -1,0 +1,20 @@
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>Reads the stat of the znode with the ensemble's identity, for <see cref="RestoreCheck"/>. The next connection repeats it if it fails.</summary>
+/// <param name="completed">Receives the stat, or null if the server returns an error. It runs with the I/O lock.</param>
+internal sealed class IdentityRequest(Action<ZnodeStat?> completed) : PendingRequest(OpCode.Exists, BreakRule.OutcomeUnknown)
+{
+    /// <inheritdoc/>
+    public override void WriteBody(ref JuteWriter writer) => new ExistsRequest(RestoredHistory.IdentityPath, Watch: false).Write(ref writer);
+
+    /// <inheritdoc/>
+    public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches) =>
+        completed(header.Error == ErrorCode.Ok ? ExistsResponse.Read(ref reader).Stat : null);
+
+    /// <inheritdoc/>
+    public override void Fail(RequestFailure failure, string detail)
+    {
+    }
+}

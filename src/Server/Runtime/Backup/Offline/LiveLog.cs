@@ -1,0 +1,110 @@
+using Coordination.Protocol;
+using Coordination.Server.Storage;
+
+namespace Coordination.Server.Runtime.Backup;
+
+/// <summary>Receives a log entry, which is valid only during the call. Returns false to end the scan.</summary>
+internal delegate bool EntryVisitor(LogMark mark, ReadOnlySpan<byte> entry);
+
+/// <summary>A transaction and its Unix time in milliseconds.</summary>
+internal readonly record struct LogMark(Zxid Zxid, long Time)
+{
+    public RestorePoint ToPoint() => new(Zxid, DateTimeOffset.FromUnixTimeMilliseconds(Time));
+}
+
+/// <summary>
+/// Searches log files that a server may still be writing. It reads only the files that a question needs, so damage elsewhere does not
+/// matter, and neither does the length of the history.
+/// </summary>
+/// <param name="disk">The disk.</param>
+/// <param name="files">The logs, oldest first.</param>
+/// <param name="maxEntryLength">The limit for one entry.</param>
+/// <param name="cancellationToken">Cancels a scan.</param>
+internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files, int maxEntryLength, CancellationToken cancellationToken)
+{
+    /// <summary>Visits each transaction once, from the start of the file that would contain <paramref name="from"/>.</summary>
+    /// <exception cref="CorruptLogException">A file is damaged before the place where the visitor stops.</exception>
+    public void Scan(Zxid from, EntryVisitor visit)
+    {
+        Zxid last = Zxid.Zero;
+        foreach ((_, string path) in files.Skip(files.FindLastIndex(file => file.First <= from)))
+        {
+            using LogSegmentReader reader = Open(path);
+            if (!LogReader.HasHeader(reader.File, path))
+                continue;
+
+            LogReadStatus status;
+            while ((status = reader.Read()) == LogReadStatus.Record)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+
+                // Apache can log a transaction twice (ZOOKEEPER-4712).
+                if (reader.Zxid <= last)
+                    continue;
+                last = reader.Zxid;
+                if (!visit(new LogMark(last, LogRecord.TimeOf(reader.Entry)), reader.Entry))
+                    return;
+            }
+
+            // A log that grows during the scan looks damaged, because valid records appear after what was its end.
+            if (LogTail.Judge(reader, status, last, maxEntryLength) is { Kind: LogTailKind.Damaged } verdict && !HasRecordAt(path, reader.Offset))
+                throw new CorruptLogException(path, verdict.Offset, verdict.Reason, $"The last readable transaction before it is {last}");
+        }
+    }
+
+    /// <summary>The last transaction up to a zxid, or null if the log has none.</summary>
+    public LogMark? FindAtOrBefore(Zxid zxid)
+    {
+        LogMark? found = null;
+
+        // A file whose creation was interrupted has no transactions.
+        Zxid from = files.FindLast(file => file.First <= zxid && LogReader.FirstTime(disk, file.Path, maxEntryLength) is not null).First;
+        Scan(from, (mark, _) =>
+        {
+            found = mark.Zxid <= zxid ? mark : found;
+            return mark.Zxid < zxid;
+        });
+        return found;
+    }
+
+    /// <summary>The first transaction from a zxid on, or null if the log has none.</summary>
+    public LogMark? FindAtOrAfter(Zxid zxid)
+    {
+        LogMark? found = null;
+        Scan(zxid, (mark, _) => (found = mark.Zxid >= zxid ? mark : null) is null);
+        return found;
+    }
+
+    /// <summary>The first transaction that is later than a time, and the one before it.</summary>
+    public (LogMark? Before, LogMark? After) FindAround(long time)
+    {
+        int low = 0;
+        for (int high = files.Count; high - low > 1;)
+        {
+            int middle = (low + high) / 2;
+            (low, high) = LogReader.FirstTime(disk, files[middle].Path, maxEntryLength) <= time ? (middle, high) : (low, middle);
+        }
+
+        (LogMark? Before, LogMark? After) found = default;
+        Scan(files.Count > 0 ? files[low].First : Zxid.Zero, (mark, _) =>
+        {
+            found = mark.Time <= time ? (mark, null) : (found.Before, mark);
+            return found.After is null;
+        });
+        return found;
+    }
+
+    private LogSegmentReader Open(string path) => new(disk.Open(path, DiskOpenMode.Read), maxEntryLength);
+
+    private bool HasRecordAt(string path, long offset)
+    {
+        using LogSegmentReader reader = Open(path);
+        while (reader.Read() == LogReadStatus.Record)
+        {
+            if (reader.Offset >= offset)
+                return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,122 @@
+using System.Globalization;
+using Coordination.Protocol;
+using Coordination.Server.Consensus.Integrity;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Peers;
+using Coordination.Server.Storage;
+
+namespace Coordination.Server.Runtime.Backup;
+
+/// <summary>
+/// A locked data directory that receives a restored state. The state has the highest zxid there, so one rename makes it the one that a
+/// server starts with. After a crash at any moment, the directory has either its old data or the new.
+/// </summary>
+internal sealed class RestoreTarget : IDisposable
+{
+    // A server deletes a file with this kind of name if a crash leaves it behind.
+    private static readonly string UnverifiedName = DataFileName.Unfinished("snapshot.restored");
+
+    private readonly IDisk _disk;
+    private readonly StorageOptions _storage;
+    private readonly DataDirectory _directory;
+
+    /// <summary>Creates and locks the directories.</summary>
+    /// <exception cref="StorageException">A server is using them, or they cannot be written.</exception>
+    public RestoreTarget(IDisk disk, StorageOptions storage) => (_disk, _storage, _directory) = (disk, storage, DataDirectory.Open(disk, storage, []));
+
+    /// <summary>Whether a directory has any snapshot or log.</summary>
+    public static bool HasData(IDisk disk, StorageOptions storage) => NamedZxids(disk, storage).Any();
+
+    /// <summary>The highest epoch that a directory shows to have been used.</summary>
+    public static int HighestEpoch(IDisk disk, StorageOptions storage)
+    {
+        string? text = SmallFile.TryRead(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.AcceptedName));
+        int accepted = int.TryParse(text.AsSpan().Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int epoch) ? epoch : 0;
+        return NamedZxids(disk, storage).Select(static zxid => zxid.Epoch).Append(accepted).Max();
+    }
+
+    /// <summary>Writes the snapshot under a temporary name, and reads it back. The directory's data does not change yet.</summary>
+    /// <exception cref="StorageException">The disk failed or is full.</exception>
+    public void Prepare(RecoveredState state)
+    {
+        using (SnapshotFileWriter file = new(_disk, _storage.SnapshotFiles, state.LastZxid, name: UnverifiedName))
+            new ReceivedState(state).WriteTo(file);
+        using SnapshotFileReader reader = new(_disk, PathOf(UnverifiedName), _storage.MaxEntryLength);
+        reader.Verify();
+    }
+
+    /// <summary>Makes the prepared snapshot the directory's data, and moves the old files to a folder of their own.</summary>
+    /// <returns>That folder, or null if there were no old files.</returns>
+    /// <exception cref="StorageException">The disk failed.</exception>
+    public string? Commit(RecoveredState state)
+    {
+        Zxid last = state.LastZxid;
+        string snapshot = DataFileName.Snapshot(last);
+        string folder = string.Create(CultureInfo.InvariantCulture, $"before-restore-{last.Epoch}");
+
+        // A member starts with data of a later epoch than its current one only if that epoch is announced.
+        WriteEpoch(EpochFiles.AcceptedName, last.Epoch);
+        WriteEpoch(EpochFiles.AnnouncedName, last.Epoch);
+        _disk.Rename(PathOf(UnverifiedName), PathOf(snapshot));
+        _disk.SyncDirectory(_storage.SnapshotFiles);
+
+        bool hasMoved = MoveAside(_storage.DataLogDirectory ?? _storage.DataDirectory, folder, DataFileName.LooksLikeLog);
+        hasMoved |= MoveAside(_storage.DataDirectory, folder, name => name != snapshot && IsOldData(name));
+
+        // The gap says that the history has no transaction from before the restore. It keeps out an old member that has no identity.
+        IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
+        new CommitRecordFile(_disk, _storage).Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
+        _disk.Rename(PathOf(EpochFiles.AnnouncedName), PathOf(EpochFiles.CurrentName));
+        _disk.SyncDirectory(_storage.SnapshotFiles);
+        return hasMoved ? Path.Combine(_storage.DataDirectory, folder) : null;
+    }
+
+    /// <summary>Deletes a prepared snapshot that was not committed, and unlocks the directories.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            SmallFile.Remove(_disk, PathOf(UnverifiedName));
+        }
+        finally
+        {
+            _directory.Dispose();
+        }
+    }
+
+    private static bool IsOldData(string name) =>
+        DataFileName.LooksLikeSnapshot(name) || DataFileName.TryParseInstalling(name, out _) || name is CommitRecordFile.Name or ResyncFile.Name;
+
+    private static IEnumerable<Zxid> NamedZxids(IDisk disk, StorageOptions storage)
+    {
+        foreach (DiskEntry entry in ((string[])[storage.SnapshotFiles, storage.LogFiles]).Where(disk.Exists).SelectMany(disk.List))
+        {
+            if (DataFileName.TryParseLog(entry.Name, out Zxid zxid) || DataFileName.TryParseSnapshot(entry.Name, out zxid, out _)
+                || DataFileName.TryParseInstalling(entry.Name, out zxid))
+            {
+                yield return zxid;
+            }
+        }
+    }
+
+    private string PathOf(string name) => Path.Combine(_storage.SnapshotFiles, name);
+
+    private void WriteEpoch(string name, int epoch) =>
+        SmallFile.Replace(_disk, PathOf(DataFileName.Unfinished(name)), PathOf(name), epoch.ToString(CultureInfo.InvariantCulture));
+
+    private bool MoveAside(string root, string folder, Func<string, bool> isOld)
+    {
+        string from = Path.Combine(root, DataFileName.FormatDirectory);
+        string[] names = [.. _disk.List(from).Select(static entry => entry.Name).Where(isOld)];
+        if (names.Length == 0)
+            return false;
+
+        string to = Path.Combine(root, folder, DataFileName.FormatDirectory);
+        _disk.CreateDirectory(to);
+        foreach (string name in names)
+            _disk.Rename(Path.Combine(from, name), Path.Combine(to, name));
+        _disk.SyncDirectory(to);
+        _disk.SyncDirectory(from);
+        return true;
+    }
+}

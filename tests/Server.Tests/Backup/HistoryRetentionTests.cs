@@ -1,0 +1,51 @@
+using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Storage;
+
+namespace Coordination.Server.Tests.Backup;
+
+/// <summary>Retention by time, on a server that writes once a second and takes a snapshot every five.</summary>
+public sealed class HistoryRetentionTests
+{
+    private const int Period = 160;
+    private const long Reserve = 1 << 20;
+
+    private readonly List<TimeSpan> _shortened = [];
+
+    [Fact]
+    public void The_whole_period_can_be_restored_from_few_snapshots_and_older_files_go()
+    {
+        using TestHistory history = Create();
+        for (int i = 0; i < 80; i++)
+        {
+            history.Write(5).Snapshot().Engine.Purge();
+            int oldest = Math.Max(1, history.Count - Period);
+            Assert.Equal(oldest, history.CountAfter(oldest));
+        }
+
+        Assert.InRange(history.Disk.List(history.Options.SnapshotFiles).Count(static file => DataFileName.LooksLikeSnapshot(file.Name)), 8, 13);
+        Assert.Throws<BackupException>(() => history.CountAfter(history.Count - (Period * 1.25)));
+        Assert.False(history.Disk.Exists(history.LogPath(1)));
+        Assert.Empty(_shortened);
+    }
+
+    [Fact]
+    public void A_small_disk_loses_the_oldest_history_first_and_the_reserve_wins()
+    {
+        using TestHistory history = Create();
+        for (int i = 0; i < 30; i++)
+            history.Write(5).Snapshot().Engine.Purge();
+        long snapshot = history.Disk.Get(history.SnapshotPath(150)).Length;
+
+        history.Disk.Room = new DiskSpace(2 * (Reserve + snapshot), 1L << 30);
+        history.Write(5).Snapshot().Engine.Purge();
+        Assert.Throws<BackupException>(() => history.CountAfter(1));
+        Assert.Equal(100, history.CountAfter(100));
+        Assert.InRange(Assert.Single(_shortened).TotalSeconds, 55, 150);
+
+        history.Engine.PurgeToNewest();
+        Assert.Throws<BackupException>(() => history.CountAt(154));
+    }
+
+    private TestHistory Create() => new(policy: history =>
+        new HistoryPolicy(TimeSpan.FromSeconds(Period), Reserve, () => history.Now.ToUnixTimeMilliseconds(), _shortened.Add));
+}

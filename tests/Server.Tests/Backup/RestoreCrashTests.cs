@@ -1,0 +1,95 @@
+using Coordination.Protocol;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Sessions;
+using Coordination.Server.Storage;
+using Coordination.Server.Tree;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Backup;
+
+/// <summary>The power fails at each operation of a restore. The server then starts with all of the old data, or with all of the new.</summary>
+public sealed class RestoreCrashTests
+{
+    private const int OldCount = 12;
+    private const int RestoredCount = 7;
+
+    private static readonly double[] Survivals = [0, 1, 0.5, 0.5, 0.2, 0.8];
+    private static readonly long Now = TestHistory.Start.AddHours(1).ToUnixTimeMilliseconds();
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("/logs")]
+    public void A_members_directory_has_the_old_data_or_the_new(string? logDirectory) => CrashEverywhere(logDirectory, static (disk, options, tree) =>
+    {
+        RecoveredState state = RestoredState.Create(tree, RestoreEpoch.Choose(RestoreTarget.HighestEpoch(disk, options), Now), 5000, Now);
+        using RestoreTarget target = new(disk, options);
+        target.Prepare(state);
+        target.Commit(state);
+    });
+
+    [Fact]
+    public void A_running_standalone_server_has_the_old_data_or_the_new() => CrashEverywhere(null, static (disk, options, tree) =>
+    {
+        using StorageEngine engine = StorageEngine.Open(disk, options);
+        new RestoreInstaller(engine, disk, options).Install(new LoadedTree(tree, []), new Zxid(RestoredCount), 5000, Now);
+    });
+
+    [Fact]
+    public void An_epoch_is_used_only_once_its_second_has_begun_so_the_next_restore_is_higher()
+    {
+        long now = Now + 300;
+        int epoch = RestoreEpoch.Choose(0, now);
+        for (int election = 0; election < 100; election++, epoch++)
+        {
+            now += (long)RestoreEpoch.WaitBefore(epoch, now).TotalMilliseconds;
+            Assert.True(RestoreEpoch.Choose(0, now) > epoch);
+        }
+
+        Assert.Equal(TimeSpan.Zero, RestoreEpoch.WaitBefore(5, now));
+        Assert.Equal(TimeSpan.Zero, RestoreEpoch.WaitBefore(epoch + 1000, now));
+    }
+
+    private static void CrashEverywhere(string? logDirectory, Action<SimulatedDisk, StorageOptions, DataTree> restore)
+    {
+        using TestHistory history = new TestHistory(logDirectory).Write(5).Snapshot().Write(4).Write(3, newEpoch: true);
+        history.Engine.Close();
+        StorageOptions options = history.Options with { RepairsDamage = true };
+        MemberStore.Open(history.Disk, options).Close();
+        DataTree Tree() => history.Load(new RestorePoint(new Zxid(RestoredCount))).State.Tree;
+
+        SimulatedDisk whole = history.Disk.Copy();
+        restore(whole, options, Tree());
+        Assert.Equal(RestoredCount, Start(whole.AfterCrash(new Random(0), 0), options));
+
+        HashSet<int> outcomes = [];
+        for (int crashAt = 1; crashAt <= whole.Operations; crashAt++)
+        {
+            SimulatedDisk disk = history.Disk.Copy();
+            disk.CrashAt = crashAt;
+            Assert.Throws<SimulatedCrashException>(() => restore(disk, options, Tree()));
+            for (int round = 0; round < ProofScale.Of(6, 30, 200); round++)
+            {
+                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
+                outcomes.Add(Start(after.Copy(), options));
+                restore(after, options, Tree());
+                Assert.Equal(RestoredCount, Start(after, options));
+            }
+        }
+
+        Assert.Equal([RestoredCount, OldCount], outcomes.Order());
+    }
+
+    private static int Start(SimulatedDisk disk, StorageOptions options)
+    {
+        using MemberStore store = MemberStore.Open(disk, options);
+        RecoveredState state = store.Recover(1 << 16).State;
+        Assert.True(store.IsTrusted, store.Engine.Unusable);
+
+        int count = TestHistory.CountOf(state);
+        Assert.Equal(count == RestoredCount, RestoreHold.Find(state.Sessions) is not null);
+        Assert.Equal(count == RestoredCount, store.CurrentEpoch >= RestoredHistory.FirstEpoch);
+        return count;
+    }
+}
