@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Bench;
+using Coordination.Bench.Backup;
 using Coordination.Bench.Bars;
 using Coordination.Bench.Changes;
 using Coordination.Bench.Clients;
@@ -74,6 +75,7 @@ root.Add(FootprintCommands.Memory(args));
 root.Add(FootprintCommands.Start(args));
 root.Add(ScrapeCommand.Create(args));
 root.Add(DashboardCommand.Create());
+root.Add(BackupCommand.Create(args));
 root.Add(DriveCommand.Create());
 root.Add(SnapshotCommand.Create());
 return await root.Parse(args).InvokeAsync();

@@ -89,7 +89,7 @@ public sealed class RestoreCrashTests
 
         int count = TestHistory.CountOf(state);
         Assert.Equal(count == RestoredCount, RestoreHold.Find(state.Sessions) is not null);
-        Assert.Equal(count == RestoredCount, store.CurrentEpoch >= RestoredHistory.FirstEpoch);
+        Assert.Equal(count == RestoredCount, store.CurrentEpoch >= RestoreEpoch.Choose(0, Now));
         return count;
     }
 }

@@ -11,8 +11,8 @@ internal static class BackupFile
     /// <exception cref="DiskException">The file cannot be read.</exception>
     public static PastState Load(IDisk disk, string path, RestorePoint point = default)
     {
-        bool isNamed = DataFileName.TryParseSnapshot(Path.GetFileName(path), out Zxid named, out _);
-        LoadedSnapshot snapshot = Read(disk, new SnapshotFile(isNamed ? named : Zxid.Zero, path, "", 0));
+        bool isNamed = DataFileName.TryParseSnapshot(Path.GetFileName(path), out _, out _);
+        LoadedSnapshot snapshot = Read(disk, new SnapshotFile(Zxid.Zero, path, "", 0));
 
         // Servers that write no digest have no snapshot command either, so their files have their original names.
         if (snapshot.EndsAfterTree && !isNamed)

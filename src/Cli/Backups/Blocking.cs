@@ -1,0 +1,23 @@
+using Coordination.Server.Runtime.Backup;
+
+namespace Coordination.Cli.Backups;
+
+/// <summary>Runs the server's synchronous file code for a command.</summary>
+internal static class Blocking
+{
+    /// <summary>Runs work on its own thread while progress shows, and gives a refusal its exit code.</summary>
+    /// <remarks>Cancellation only ends the wait, so pass a token only for work that changes nothing.</remarks>
+    public static async Task<T> RunAsync<T>(Invocation call, string activity, Func<T> work, CancellationToken cancellationToken)
+    {
+        using ProgressLine progress = call.Output.Progress(activity);
+        try
+        {
+            return await Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .WaitAsync(cancellationToken);
+        }
+        catch (BackupException e)
+        {
+            throw new CliException(e.Failure == BackupFailure.InvalidSnapshot ? ExitCodes.DataRefused : ExitCodes.Usage, $"{e.Message} Nothing was changed.", e);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using Coordination.Protocol;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Storage;
+
+namespace Coordination.Cli.Backups;
+
+/// <summary>Builds the data directories of a new ensemble. All of them receive the same snapshot, and so one identity and one epoch.</summary>
+/// <param name="call">The command.</param>
+/// <param name="source">The backup or data directory.</param>
+/// <param name="targets">The directories of the new members.</param>
+internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOnlyList<StorageOptions> targets)
+{
+    /// <summary>Whether a target may already have data, which is then moved aside.</summary>
+    public bool Overwrite { get; init; }
+
+    /// <summary>Whether to look for a running server of the old ensemble.</summary>
+    public bool ChecksOldEnsemble { get; init; }
+
+    /// <summary>A fencing token that all new ones must exceed.</summary>
+    public long AboveToken { get; init; }
+
+    /// <summary>The shortest wait for new sessions.</summary>
+    public TimeSpan Hold { get; init; }
+
+    private static PhysicalDisk Disk => PhysicalDisk.Instance;
+
+    private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Starts a new history from the state at a point.</summary>
+    public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken)
+    {
+        RequireFreeTargets();
+        if (ChecksOldEnsemble && source.Storage is { } old)
+            OldEnsemble.RequireUnlocked(old);
+        PastState past = await source.LoadAsync(call, point, cancellationToken);
+        if (source.Storage is null && RestoredState.IsFresh(past.State))
+        {
+            throw CliException.Usage(
+                $"{source.Path} was written by a restore. To give another member the same data, add --join. To restore again, use the original backup.");
+        }
+
+        string[] silent = ChecksOldEnsemble ? await OldEnsemble.RequireSilentAsync(call, past.State.Tree, cancellationToken) : [];
+        int known = targets.Append(source.Storage).OfType<StorageOptions>().Select(static storage => RestoreTarget.HighestEpoch(Disk, storage))
+            .Concat([past.State.LastZxid.Epoch, new Zxid(AboveToken).Epoch]).Max();
+        int hold = (int)Math.Clamp(Hold.TotalMilliseconds, past.LongestTimeout, int.MaxValue);
+        RecoveredState state = await Blocking.RunAsync(
+            call, "Restoring", () => RestoredState.Create(past.State.Tree, RestoreEpoch.Choose(known, Now), hold, Now), cancellationToken);
+
+        string[] moved = await InstallAsync(state, cancellationToken);
+        Warn(state.LastZxid.Epoch, past, silent);
+        Report($"Restored the state at {past.Point}", past.Point, state, moved);
+    }
+
+    /// <summary>Installs the snapshot that a restore wrote for another member, unchanged.</summary>
+    public async Task JoinAsync(CancellationToken cancellationToken)
+    {
+        RequireFreeTargets();
+        RecoveredState state = (await source.LoadAsync(call, default, cancellationToken)).State;
+        if (!RestoredState.IsFresh(state))
+            throw CliException.Usage($"--join needs the snapshot file that 'coordination restore' wrote for the first member, and {source.Path} is not one.");
+        if (targets.FirstOrDefault(target => RestoreTarget.HighestEpoch(Disk, target) > state.LastZxid.Epoch) is { } newer)
+        {
+            throw new CliException(
+                ExitCodes.Conflict,
+                $"{newer.DataDirectory} has been used since that restore, so fencing tokens would go backwards. Restore the original backup again.");
+        }
+
+        Report("Copied the restored state", null, state, await InstallAsync(state, cancellationToken));
+    }
+
+    private void RequireFreeTargets()
+    {
+        if (!Overwrite && targets.FirstOrDefault(static target => RestoreTarget.HasData(Disk, target)) is { } used)
+        {
+            throw new CliException(
+                ExitCodes.Conflict,
+                $"{used.DataDirectory} already has data. Choose another directory, or pass --overwrite to move that data aside. Nothing was changed.");
+        }
+    }
+
+    /// <summary>No directory changes until all are locked and have a verified snapshot.</summary>
+    /// <returns>The folders that old data was moved to.</returns>
+    private async Task<string[]> InstallAsync(RecoveredState state, CancellationToken cancellationToken)
+    {
+        List<RestoreTarget> locked = [];
+        try
+        {
+            foreach (StorageOptions target in targets)
+                locked.Add(new RestoreTarget(Disk, target));
+            RequireFreeTargets();
+            await Blocking.RunAsync(call, "Writing", () => Prepare(locked, state, cancellationToken), CancellationToken.None);
+            await Task.Delay(RestoreEpoch.WaitBefore(state.LastZxid.Epoch, Now), cancellationToken);
+            return [.. locked.Select(target => target.Commit(state)).OfType<string>()];
+        }
+        finally
+        {
+            locked.ForEach(static target => target.Dispose());
+        }
+    }
+
+    private static bool Prepare(List<RestoreTarget> locked, RecoveredState state, CancellationToken cancellationToken)
+    {
+        foreach (RestoreTarget target in locked)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            target.Prepare(state);
+        }
+
+        return true;
+    }
+
+    private void Warn(int epoch, PastState past, string[] silent)
+    {
+        if (ChecksOldEnsemble)
+        {
+            call.Output.Note(silent.Length > 0
+                ? $"No server answers at {string.Join(", ", silent)}. Keep the old ensemble stopped."
+                : "No address of the old ensemble is known. Make sure that it is stopped before you start the new one.");
+        }
+
+        if (RestoreEpoch.IsAheadOfClock(epoch, Now) || past.Time?.ToUnixTimeMilliseconds() > Now)
+        {
+            call.Output.Warning(
+                "The new epoch or the restored data is ahead of this machine's clock. Check the clock, and pass --above-token to the next "
+                + "restore, because the clock alone may not give it higher fencing tokens.");
+        }
+    }
+
+    private void Report(string action, RestorePoint? point, RecoveredState state, string[] moved)
+    {
+        string[] directories = [.. targets.Select(static target => target.DataDirectory)];
+        string snapshot = Path.Combine(targets[0].SnapshotFiles, DataFileName.Snapshot(state.LastZxid));
+        string identity = RestoredState.IdentityOf(state).ToString("N");
+        TimeSpan hold = RestoredState.HoldOf(state);
+        call.Output.Result(
+            new
+            {
+                Zxid = point?.Zxid?.ToString(),
+                Time = point?.Time is { } time ? Formats.Time(time) : null,
+                Znodes = state.Tree.Count,
+                NewZxid = state.LastZxid.ToString(),
+                state.LastZxid.Epoch,
+                Identity = identity,
+                HoldSeconds = hold.TotalSeconds,
+                Directories = directories,
+                Snapshot = snapshot,
+                MovedAside = moved,
+            },
+            [
+                $"{action} into {string.Join(", ", directories)}: {Formats.Count(state.Tree.Count, "znode")}, without sessions and ephemeral znodes.",
+                $"The history continues at zxid {state.LastZxid} (epoch {state.LastZxid.Epoch}), as ensemble {identity}.",
+                $"After the start, no session opens for {Formats.Duration(hold)} or for maxSessionTimeout, whichever is longer.",
+                .. moved.Select(static folder => $"The previous data is in {folder}."),
+                .. point is null || targets.Count > 1
+                    ? (string[])[]
+                    : [$"For each further member, copy {snapshot} to its machine and run: coordination restore FILE --join --data-dir DIR"],
+            ]);
+    }
+}

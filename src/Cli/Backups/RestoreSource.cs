@@ -1,0 +1,67 @@
+using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Storage;
+
+namespace Coordination.Cli.Backups;
+
+/// <summary>What a restore reads: a backup file, or a data directory with its logs.</summary>
+/// <param name="Path">The full path that the user named.</param>
+/// <param name="Storage">The directories, or null for a file.</param>
+internal sealed record RestoreSource(string Path, StorageOptions? Storage)
+{
+    /// <summary>Finds out what a path is.</summary>
+    public static RestoreSource Find(string path, string? logDirectory)
+    {
+        if (File.Exists(path))
+        {
+            return logDirectory is null
+                ? new RestoreSource(path, null)
+                : throw CliException.Usage("--log-dir applies only if the source is a data directory. For the new one, use --data-log-dir.");
+        }
+
+        if (!Directory.Exists(path))
+            throw CliException.Usage($"{path} does not exist.");
+
+        StorageOptions storage = StorageOf(path, logDirectory);
+        string? missing = Array.Find([storage.SnapshotFiles, storage.LogFiles], static directory => !Directory.Exists(directory));
+        if (missing is not null)
+            throw CliException.Usage($"{missing} does not exist. Name a server's dataDir, and its dataLogDir with --log-dir if it has one.");
+
+        // Restoring the newest snapshot alone would silently lose every write after it.
+        if (logDirectory is null && !Directory.EnumerateFiles(storage.LogFiles, "log.*").Any())
+        {
+            throw CliException.Usage(
+                $"{storage.LogFiles} has no transaction log. If the server has a dataLogDir, name it with --log-dir. To restore a snapshot "
+                + "without the writes after it, name the snapshot file.");
+        }
+
+        return new RestoreSource(path, storage);
+    }
+
+    /// <summary>Describes a server's directories. Each may be named with or without <c>version-2</c>.</summary>
+    public static StorageOptions StorageOf(string dataDirectory, string? logDirectory)
+    {
+        StorageOptions storage = new() { DataDirectory = Root(dataDirectory), DataLogDirectory = logDirectory is null ? null : Root(logDirectory) };
+        return DirectoryIdentity.AreSame(storage.SnapshotFiles, storage.LogFiles) ? storage with { DataLogDirectory = null } : storage;
+    }
+
+    /// <summary>Rebuilds the state at a point, without changing or locking any file.</summary>
+    public async Task<PastState> LoadAsync(Invocation call, RestorePoint point, CancellationToken cancellationToken)
+    {
+        PastState past = await Blocking.RunAsync(
+            call,
+            $"Reading {Path}",
+            () => Storage is null
+                ? BackupFile.Load(PhysicalDisk.Instance, Path, point)
+                : RetainedHistory.Load(PhysicalDisk.Instance, Storage, point, cancellationToken),
+            cancellationToken);
+        foreach (string note in past.Notes)
+            call.Output.Warning(note);
+        return past;
+    }
+
+    private static string Root(string directory)
+    {
+        string trimmed = System.IO.Path.TrimEndingDirectorySeparator(directory);
+        return System.IO.Path.GetFileName(trimmed) == DataFileName.FormatDirectory ? System.IO.Path.GetDirectoryName(trimmed)! : trimmed;
+    }
+}
