@@ -1,0 +1,142 @@
+using System.Text;
+using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server.Tree;
+using PastZnode = Coordination.Server.Tree.Znode;
+
+namespace Coordination.Cli.Backups;
+
+/// <summary>Compares a past subtree with the running ensemble, and lists the writes that bring it back. It never plans a delete.</summary>
+/// <param name="client">Reads the current znodes.</param>
+/// <param name="tree">The past tree.</param>
+/// <param name="overwrite">Whether an existing znode gets its past value and ACL.</param>
+internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, bool overwrite)
+{
+    private const int ReadsInFlight = 64;
+
+    private readonly Queue<(PastZnode Past, ZnodePath Path)> _toCompare = new();
+
+    /// <summary>The creates and value changes, parents first.</summary>
+    public List<BatchedWrite> Writes { get; } = [];
+
+    /// <summary>The ACLs to set after the writes, because an ACL can forbid them.</summary>
+    public List<(ZnodePath Path, Acl[] Acl)> Acls { get; } = [];
+
+    /// <summary>Existing znodes that differ and are overwritten.</summary>
+    public List<ZnodePath> Overwritten { get; } = [];
+
+    /// <summary>Existing znodes that differ and stay as they are.</summary>
+    public List<ZnodePath> Kept { get; } = [];
+
+    /// <summary>The number of znodes that already have their past value and ACL.</summary>
+    public int Unchanged { get; private set; }
+
+    /// <summary>The number of past ephemeral znodes, which are not restored.</summary>
+    public int Ephemeral { get; private set; }
+
+    /// <summary>Plans the missing ancestors of a znode that returns to its own path. They get their past values and ACLs too.</summary>
+    public async Task AddAncestorsAsync(PastZnode top, ZnodePath path, CancellationToken cancellationToken)
+    {
+        Stack<BatchedWrite> missing = new();
+        for (; !path.IsRoot && !path.Parent.IsRoot && await client.ExistsAsync(path.Parent, cancellationToken) is null; path = path.Parent)
+            missing.Push(CreateOf(top = top.Parent!.Value, path.Parent));
+        Writes.AddRange(missing);
+    }
+
+    /// <summary>Plans a subtree. Nothing is read under a znode that is missing.</summary>
+    public async Task AddAsync(PastZnode top, ZnodePath path, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        _toCompare.Enqueue((top, path));
+        while (_toCompare.Count > 0)
+        {
+            List<(PastZnode Past, ZnodePath Path)> batch = [];
+            while (batch.Count < ReadsInFlight && _toCompare.TryDequeue(out (PastZnode, ZnodePath) next))
+                batch.Add(next);
+
+            Current?[] current = await Task.WhenAll(batch.Select(item => ReadAsync(item.Path, cancellationToken)));
+            for (int i = 0; i < batch.Count; i++)
+            {
+                if (current[i] is { } existing)
+                    AddExisting(batch[i].Past, batch[i].Path, existing);
+                else
+                    AddMissing(batch[i].Past, batch[i].Path);
+            }
+
+            progress.Advance(batch.Count);
+        }
+    }
+
+    private async Task<Current?> ReadAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.TryGetAsync(path, cancellationToken) is { } znode
+                ? new Current(znode.Data, (await client.GetAclAsync(path, cancellationToken)).Entries, znode.Stat.EphemeralOwner != 0)
+                : null;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    private void AddMissing(PastZnode top, ZnodePath path)
+    {
+        // Without recursion, because a tree can be deeper than the stack.
+        Queue<(PastZnode Past, ZnodePath Path)> missing = new([(top, path)]);
+        while (missing.TryDequeue(out (PastZnode Past, ZnodePath Path) next))
+        {
+            Writes.Add(CreateOf(next.Past, next.Path));
+            EnqueueChildren(next.Past, next.Path, missing);
+        }
+    }
+
+    private void AddExisting(PastZnode past, ZnodePath path, Current current)
+    {
+        // An ephemeral znode belongs to a live session, and cannot have children.
+        if (current.IsEphemeral)
+        {
+            Kept.Add(path);
+            return;
+        }
+
+        Acl[] acl = tree.Acls.Get(past.AclId);
+        (bool hasSameValue, bool hasSameAcl) = (current.Value.Span.SequenceEqual(past.Data.Span), current.Acl.ToHashSet().SetEquals(acl));
+        if (hasSameValue && hasSameAcl)
+            Unchanged++;
+        else
+            (overwrite ? Overwritten : Kept).Add(path);
+
+        if (overwrite && !hasSameValue)
+            Writes.Add(new BatchedWrite(WriteKind.Set, path, past.Data.Span.ToArray()));
+        if (overwrite && !hasSameAcl)
+            Acls.Add((path, acl));
+        EnqueueChildren(past, path, _toCompare);
+    }
+
+    private void EnqueueChildren(PastZnode parent, ZnodePath path, Queue<(PastZnode Past, ZnodePath Path)> queue)
+    {
+        for (PastZnode? next = parent.FirstChild; next is { } child; next = child.NextSibling)
+        {
+            // The server owns /zookeeper.
+            if (ZnodeOwner.IsSession(child.Stat.EphemeralOwner))
+                Ephemeral++;
+            else if (!parent.IsRoot || !child.Name.SequenceEqual("zookeeper"u8))
+                queue.Enqueue((child, path / Encoding.UTF8.GetString(child.Name)));
+        }
+    }
+
+    private BatchedWrite CreateOf(PastZnode past, ZnodePath path)
+    {
+        long owner = past.Stat.EphemeralOwner;
+        return new BatchedWrite(WriteKind.Create, path, past.Data.Span.ToArray(), Options: new CreateOptions
+        {
+            Acl = tree.Acls.Get(past.AclId),
+            Kind = owner == ZnodeOwner.Container ? CreateKind.Container : CreateKind.Persistent,
+            TimeToLive = ZnodeOwner.IsTimeToLive(owner) ? TimeSpan.FromMilliseconds(ZnodeOwner.TimeToLiveOf(owner)) : null,
+        });
+    }
+
+    private sealed record Current(ReadOnlyMemory<byte> Value, IReadOnlyList<Acl> Acl, bool IsEphemeral);
+}

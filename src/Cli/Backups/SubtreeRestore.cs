@@ -1,0 +1,135 @@
+using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Tree;
+using PastZnode = Coordination.Server.Tree.Znode;
+
+namespace Coordination.Cli.Backups;
+
+/// <summary>Puts one subtree back into a running ensemble, with ordinary writes. Running it again completes an interrupted run.</summary>
+/// <param name="call">The command.</param>
+/// <param name="past">The state to take the subtree from.</param>
+/// <param name="overwrite">Whether existing znodes get their past values and ACLs.</param>
+/// <param name="isDryRun">Whether to report without writing.</param>
+internal sealed class SubtreeRestore(Invocation call, PastState past, bool overwrite, bool isDryRun)
+{
+    private const int Attempts = 3;
+    private const int ListedPaths = 10;
+
+    /// <param name="from">The subtree in the past state, relative to the connection's chroot.</param>
+    /// <param name="into">Its path in the running ensemble.</param>
+    /// <param name="cancellationToken">Stops between two transactions.</param>
+    public async Task RunAsync(ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
+    {
+        string chroot = ChrootOf((await call.Connection.GetSettingsAsync(cancellationToken)).Server ?? "");
+        PastZnode top = FindTop(OnServer(chroot, from));
+        RequireOrdinary(OnServer(chroot, into));
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+
+        (List<ZnodePath> created, HashSet<ZnodePath> overwritten) = ([], []);
+        for (int attempt = 1; ; attempt++)
+        {
+            SubtreePlan plan = await PlanAsync(client, top, from, into, cancellationToken);
+            created.AddRange(plan.Writes.Where(static write => write.Kind == WriteKind.Create).Select(static write => write.Path));
+            overwritten.UnionWith(plan.Overwritten);
+            try
+            {
+                if (!isDryRun)
+                    await ApplyAsync(client, plan, cancellationToken);
+                Report(into, plan, created.Distinct().Count(), overwritten.Count);
+                return;
+            }
+            catch (CoordinationException e) when (attempt < Attempts && e is ZnodeExistsException or ZnodeNotFoundException or OutcomeUnknownException)
+            {
+                // Another client has changed the subtree since the comparison, or the connection was lost.
+            }
+            catch (CoordinationException e)
+            {
+                string advice = e.Code == ErrorCode.NoAuth ? " Znodes get their past ACLs, so you may need the superuser." : "";
+                throw new CliException(CliException.CodeOf(e), $"{e.Message}{advice} The subtree may be incomplete. Run the command again to finish it.", e);
+            }
+        }
+    }
+
+    private static string ChrootOf(string connectionString) =>
+        connectionString.IndexOf('/', StringComparison.Ordinal) is >= 0 and int slash ? connectionString[slash..].Trim().TrimEnd('/') : "";
+
+    private static string OnServer(string chroot, ZnodePath path) => path.IsRoot && chroot.Length > 0 ? chroot : chroot + path.Value;
+
+    private static void RequireOrdinary(string path)
+    {
+        if (path == "/zookeeper" || path.StartsWith("/zookeeper/", StringComparison.Ordinal))
+            throw CliException.Usage("/zookeeper belongs to the server, and cannot be restored as a subtree.");
+    }
+
+    private PastZnode FindTop(string path)
+    {
+        RequireOrdinary(path);
+        PastZnode top = past.State.Tree.Find(path) ?? throw new CliException(
+            ExitCodes.NotFound, $"{path} did not exist at {past.Point}. Check the path, or choose an earlier point with --to. Nothing was changed.");
+        return ZnodeOwner.IsSession(top.Stat.EphemeralOwner)
+            ? throw CliException.Usage($"{path} was an ephemeral znode. Only its owner can create it again.")
+            : top;
+    }
+
+    private async Task<SubtreePlan> PlanAsync(
+        CoordinationClient client, PastZnode top, ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
+    {
+        // The connected member may not have applied the delete yet.
+        using ProgressLine progress = call.Output.Progress("Comparing");
+        await client.SyncAsync(into, cancellationToken);
+        SubtreePlan plan = new(client, past.State.Tree, overwrite);
+        if (from == into)
+            await plan.AddAncestorsAsync(top, into, cancellationToken);
+        else if (!into.IsRoot && await client.ExistsAsync(into.Parent, cancellationToken) is null)
+            throw new CliException(ExitCodes.NotFound, $"{into.Parent} does not exist. Create it first. Nothing was changed.");
+        await plan.AddAsync(top, into, progress, cancellationToken);
+        return plan;
+    }
+
+    private async Task ApplyAsync(CoordinationClient client, SubtreePlan plan, CancellationToken cancellationToken)
+    {
+        using ProgressLine progress = call.Output.Progress("Restoring", plan.Writes.Count + plan.Acls.Count);
+        await new BatchWriter(client, progress).WriteAsync(plan.Writes, cancellationToken);
+        foreach ((ZnodePath Path, Acl[] Acl)[] chunk in plan.Acls.Chunk(64))
+        {
+            await Task.WhenAll(chunk.Select(change => client.SetAclAsync(change.Path, change.Acl, null, cancellationToken).AsTask()));
+            progress.Advance(chunk.Length);
+        }
+    }
+
+    private void Report(ZnodePath path, SubtreePlan plan, int created, int overwritten)
+    {
+        call.Output.Result(
+            new
+            {
+                Path = path.Value,
+                Zxid = past.State.LastZxid.ToString(),
+                Time = past.Time is { } time ? Formats.Time(time) : null,
+                DryRun = isDryRun,
+                Created = created,
+                Overwritten = overwritten,
+                plan.Unchanged,
+                Kept = plan.Kept.Select(static kept => kept.Value),
+                SkippedEphemeral = plan.Ephemeral,
+            },
+            $"{(isDryRun ? "Would restore" : "Restored")} {path} as of {past.Point}: {created:N0} created, {overwritten:N0} overwritten, "
+            + $"{plan.Unchanged:N0} unchanged, {plan.Kept.Count:N0} kept, {plan.Ephemeral:N0} ephemeral skipped.");
+
+        if (plan.Kept.Count > 0)
+        {
+            string paths = string.Join(", ", plan.Kept.Take(ListedPaths)) + (plan.Kept.Count > ListedPaths ? ", ..." : "");
+            call.Output.Warning(overwrite
+                ? $"These znodes are now ephemeral, so they and their past children were not restored: {paths}"
+                : $"These znodes exist with another value or ACL, and were kept. Pass --overwrite to replace them: {paths}");
+        }
+
+        if (created > 0)
+        {
+            call.Output.Note(
+                "Versions and sequence counters restart in the created znodes, and so do TTLs. A new sequential znode can get a lower number "
+                + "than a restored one, or collide with it.");
+        }
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+
+namespace Coordination.Cli.Tests.Backups;
+
+/// <summary><c>restore --subtree</c> from the data directory of the server that it writes to.</summary>
+public sealed class SubtreeRestoreTests
+{
+    private static readonly Acl[] NoAdmin = [new(Permissions.All & ~Permissions.Admin, "world", "anyone")];
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_deleted_subtree_returns_with_its_ancestors_ACLs_and_kinds_but_without_ephemerals()
+    {
+        await using TestTool tool = await TestTool.StartAsync(new EmbeddedServerOptions { Configure = static options => options.ExtendedTypes = true });
+        await tool.Client.CreateAsync("/app", new byte[] { 9 }, cancellationToken: Stop);
+        await tool.Client.BeginTransaction()
+            .Create("/app/a b", new byte[] { 0, 255 }, new CreateOptions { Acl = NoAdmin })
+            .Create("/app/a b/box", default, new CreateOptions { Kind = CreateKind.Container })
+            .Create("/app/a b/box/é", new byte[] { 1 })
+            .Create("/app/a b/ttl", default, new CreateOptions { TimeToLive = TimeSpan.FromHours(1) })
+            .Create("/app/other", default)
+            .CommitAsync(Stop);
+        Znode last = await tool.Client.CreateAsync("/app/a b/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Stop);
+        foreach (string path in (string[])["a b/lock", "a b/ttl", "a b/box/é", "a b/box", "a b", "other"])
+            await tool.Client.DeleteAsync($"/app/{path}", cancellationToken: Stop);
+        await tool.Client.DeleteAsync("/app", cancellationToken: Stop);
+
+        CommandResult result = await tool.RunAsync("restore", tool.Server.DataDirectory, "--to", $"{last.Stat.Czxid}", "--subtree", "/app/a b/");
+
+        result.Expect(ExitCodes.Success, "Versions and sequence counters restart");
+        Assert.Contains($"as of 0x{last.Stat.Czxid:x} (20", result.Output, StringComparison.Ordinal);
+        Assert.Contains("5 created, 0 overwritten, 0 unchanged, 0 kept, 1 ephemeral skipped", result.Output, StringComparison.Ordinal);
+        Assert.Equal(["a b"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names);
+        Assert.Equal([9], (await tool.Client.GetAsync("/app", Stop)).Data.ToArray());
+        Assert.Equal([0, 255], (await tool.Client.GetAsync("/app/a b", Stop)).Data.ToArray());
+        Assert.Equal(NoAdmin, (await tool.Client.GetAclAsync("/app/a b", Stop)).Entries);
+
+        // Clients cannot see the kind of a znode.
+        Server.Tree.DataTree tree = Server.Runtime.Backup.RetainedHistory.Load(
+            Server.Storage.PhysicalDisk.Instance, new() { DataDirectory = tool.Server.DataDirectory }, default, Stop).State.Tree;
+        Assert.Equal(Server.Tree.ZnodeOwner.Container, tree.Find("/app/a b/box")!.Value.Stat.EphemeralOwner);
+        Assert.Equal(Server.Tree.ZnodeOwner.WithTimeToLive(3_600_000), tree.Find("/app/a b/ttl")!.Value.Stat.EphemeralOwner);
+    }
+
+    [Fact]
+    public async Task Existing_znodes_change_only_with_overwrite_and_newer_ones_stay()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        string point = await CreateAsync(tool, "/app", "/app/changed", "/app/gone");
+        await tool.Client.SetAsync("/app/changed", new byte[] { 2 }, cancellationToken: Stop);
+        await tool.Client.SetAclAsync("/app", [.. Acl.Open, .. Acl.ReadOnly], cancellationToken: Stop);
+        await tool.Client.DeleteAsync("/app/gone", cancellationToken: Stop);
+        await CreateAsync(tool, "/app/new");
+        string[] restore = ["restore", tool.Server.DataDirectory, "--to", point, "--subtree", "/", "--json"];
+
+        Assert.Equal(2, (await tool.SucceedAsync([.. restore, "--overwrite", "--dry-run"])).Json.GetProperty("overwritten").GetInt32());
+        Assert.Null(await tool.Client.ExistsAsync("/app/gone", Stop));
+
+        JsonElement kept = (await tool.RunAsync(restore)).Expect(ExitCodes.Success, "--overwrite").Json.GetProperty("kept");
+        Assert.Equal(["/app", "/app/changed"], kept.EnumerateArray().Select(static path => path.GetString()), StringComparer.Ordinal);
+        Assert.Equal([2], (await tool.Client.GetAsync("/app/changed", Stop)).Data.ToArray());
+
+        await tool.SucceedAsync([.. restore, "--overwrite"]);
+        Assert.Equal([1], (await tool.Client.GetAsync("/app/changed", Stop)).Data.ToArray());
+        Assert.Equal(Acl.Open, (await tool.Client.GetAclAsync("/app", Stop)).Entries);
+        Assert.Equal(["changed", "gone", "new"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Paths_are_relative_to_the_chroot_and_into_restores_a_copy()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await CreateAsync(tool, "/shop", "/shop/app", "/shop/app/key");
+
+        await tool.SucceedAsync(
+            "restore", Path.Combine(tool.Server.DataDirectory, "version-2"), "--subtree", "/app", "--into", "/copy", "-s", $"{tool.Server.ConnectionString}/shop");
+
+        Assert.Equal([1], (await tool.Client.GetAsync("/shop/copy/key", Stop)).Data.ToArray());
+    }
+
+    [Fact]
+    public async Task A_restore_that_cannot_work_says_why()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await CreateAsync(tool, "/app");
+        string data = tool.Server.DataDirectory;
+
+        (await tool.RunAsync("restore", data, "--subtree", "/app", "--to", "2 days ago")).Expect(ExitCodes.Usage, "which reaches from 0x1 (20");
+        (await tool.RunAsync("restore", data, "--subtree", "/typo")).Expect(ExitCodes.NotFound, "/typo did not exist at 0x");
+        (await tool.RunAsync("restore", data, "--subtree", "/zookeeper/quota")).Expect(ExitCodes.Usage, "belongs to the server");
+        (await tool.RunAsync("restore", data)).Expect(ExitCodes.Usage, "either --subtree");
+        (await tool.RunAsync("restore", data, "--subtree", "/app", "--join")).Expect(ExitCodes.Usage, "--join cannot be combined");
+        (await tool.RunAsync("restore", tool.Directory.Path, "--subtree", "/app")).Expect(ExitCodes.Usage, "Name a server's dataDir");
+        (await tool.RunAsync("restore", data, "--data-dir", "new")).Expect(ExitCodes.DirectoryLocked, "A server is running on");
+        (await tool.RunAsync("restore", Path.Combine(data, "version-2", "snapshot.0"), "--data-dir", "new")).Expect(ExitCodes.Conflict, "running at");
+        Assert.False(Directory.Exists(tool.Directory.Combine("new")));
+    }
+
+    /// <returns>The zxid of the last create.</returns>
+    private static async Task<string> CreateAsync(TestTool tool, params string[] paths)
+    {
+        long zxid = 0;
+        foreach (string path in paths)
+            zxid = (await tool.Client.CreateAsync(path, new byte[] { 1 }, cancellationToken: Stop)).Stat.Czxid;
+        return $"0x{zxid:x}";
+    }
+}

@@ -1,0 +1,80 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Backups;
+
+/// <summary>Backup files, and directories that move between Coordination and Apache ZooKeeper.</summary>
+public sealed class BackupFileTests
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_backup_is_private_and_a_failed_or_damaged_one_changes_nothing()
+    {
+        await using TestTool tool = new();
+        await using EmbeddedEnsemble server = await EmbeddedEnsemble.StartAsync(1, new EmbeddedEnsembleOptions { Configure = Configure }, Stop);
+        tool.Variables["COORDINATION_ADMIN"] = $"{server[1].Host!.Http!.AdminEndpoint}";
+        (await tool.RunAsync("backup", "b")).Expect(ExitCodes.AccessDenied, "needs the superuser");
+
+        (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");
+        Assert.Equal(4, (await tool.SucceedAsync("backup", "b", "--json")).Json.GetProperty("znodes").GetInt32());
+        string path = tool.Directory.Combine("b");
+        byte[] file = await File.ReadAllBytesAsync(path, Stop);
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
+
+        (await tool.RunAsync("backup", "b")).Expect(ExitCodes.Conflict, "--overwrite");
+        (await tool.RunAsync("backup", "b", "--overwrite")).Expect(ExitCodes.Rejected, "admin.rateLimiterIntervalInMS");
+        (await tool.RunAsync("restore", "b", "--data-dir", "new", "--to", "5m ago")).Expect(ExitCodes.Usage, "holds only the state at 0x");
+        Assert.Equal(file, await File.ReadAllBytesAsync(path, Stop));
+
+        await File.WriteAllBytesAsync(path, file[..^33], Stop);
+        (await tool.RunAsync("restore", "b", "--data-dir", "new")).Expect(ExitCodes.DataRefused, "truncated");
+        Assert.Equal([path], Directory.GetFileSystemEntries(tool.Directory.Path));
+    }
+
+    [Fact]
+    public async Task Apaches_history_is_restored_to_a_past_point_twice_and_Apache_opens_the_result()
+    {
+        Peers.Require(Peer.Apache);
+        await using TestTool tool = new();
+        string old = Directory.CreateDirectory(tool.Directory.Combine("old")).FullName;
+        long point;
+        await using (ApacheServer apache = await ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = old }, Stop))
+        {
+            await using CoordinationClient client = Connect(apache);
+            await client.BeginTransaction().Create("/a", new byte[] { 1 }).Create("/a/b", new byte[] { 2 }).CommitAsync(Stop);
+            point = (await client.CreateAsync("/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Stop)).Stat.Czxid;
+            await client.DeleteAsync("/a/b", cancellationToken: Stop);
+        }
+
+        // The second restore follows within the same second.
+        int first = Epoch(await tool.SucceedAsync("restore", old, "--to", $"{point}", "--data-dir", "one", "--data-log-dir", "logs", "--json"));
+        int second = Epoch(await tool.SucceedAsync("restore", old, "--to", $"{point}", "--data-dir", old, "--overwrite", "--json"));
+        Assert.True(second > first, $"{second} follows {first}");
+
+        long token = Zxid.Create(second + 100_000, 7).Value;
+        CommandResult above = await tool.RunAsync(
+            "restore", Path.Combine(old, $"before-restore-{second}"), "--data-dir", "two", "--above-token", $"{token}", "--json");
+        Assert.Equal(second + 100_001, Epoch(above.Expect(ExitCodes.Success, "pass --above-token to the next restore")));
+
+        await using ApacheServer restored = await ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = old }, Stop);
+        await using CoordinationClient reader = Connect(restored);
+        Assert.Equal([2], (await reader.GetAsync("/a/b", Stop)).Data.ToArray());
+        Assert.Null(await reader.ExistsAsync("/lock", Stop));
+        Assert.Equal(second, new Zxid((await reader.CreateAsync("/after", cancellationToken: Stop)).Stat.Czxid).Epoch);
+    }
+
+    private static int Epoch(CommandResult result) => result.Json.GetProperty("epoch").GetInt32();
+
+    private static CoordinationClient Connect(ApacheServer server) => CoordinationClient.Create(server.ConnectionString, static options =>
+        options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = TimeSpan.FromMinutes(1));
+
+    private static void Configure(long id, CoordinationServerOptions options)
+    {
+        options.Admin.Port = 0;
+        options.Security.SuperDigest = DigestIdentity.Create("super", "secret");
+    }
+}

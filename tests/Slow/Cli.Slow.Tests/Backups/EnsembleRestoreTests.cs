@@ -1,0 +1,231 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Backups;
+
+/// <summary>Backups and restores of three members, in real time.</summary>
+public sealed class EnsembleRestoreTests : IAsyncLifetime
+{
+    private const string Password = "secret";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly TestTool _tool = new();
+    private EmbeddedEnsemble _ensemble = null!;
+    private TimeSpan _maxSessionTimeout = TimeSpan.FromMinutes(1);
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    private string[] AllDirectories => [.. _ensemble.Members.SelectMany(static member => (string[])["--data-dir", member.DataDirectory]), "--overwrite"];
+
+    public async ValueTask InitializeAsync()
+    {
+        (_tool.Variables["COORDINATION_USER"], _tool.Variables["COORDINATION_PASSWORD"]) = ("super", Password);
+        _ensemble = await EmbeddedEnsemble.StartAsync(3, new EmbeddedEnsembleOptions { InitLimit = 150, SyncLimit = 150, Configure = Configure }, Stop);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _tool.DisposeAsync();
+        await _ensemble.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_subtree_returns_from_a_member_that_keeps_writing_and_purging()
+    {
+        await using CoordinationClient client = Connect();
+        await client.CreateAsync("/load", cancellationToken: Stop);
+        await client.CreateAsync("/app/key", new byte[] { 1 }, new CreateOptions { CreateParents = true, PersistentParents = true }, Stop);
+        using CancellationTokenSource loading = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        Task<int[]> load = Task.WhenAll(Enumerable.Range(0, 8).Select(_ => LoadAsync(client, loading.Token)));
+
+        // Without retention by time, these writes would purge the point.
+        await AfterMoreWritesAsync(client);
+        DateTimeOffset before = DateTimeOffset.UtcNow;
+        await AfterMoreWritesAsync(client);
+        await client.DeleteAsync("/app/key", cancellationToken: Stop);
+        await client.DeleteAsync("/app", cancellationToken: Stop);
+        await AfterMoreWritesAsync(client);
+
+        string[] connection = ["--server", _ensemble.ConnectionString];
+        await _tool.SucceedAsync(["restore", _ensemble.Leader!.DataDirectory, "--to", $"{before:O}", "--subtree", "/app", .. connection]);
+        for (int i = 0; i < 9; i++)
+            await _tool.SucceedAsync(["restore", _ensemble.Members[i % 3].DataDirectory, "--subtree", "/load", "--dry-run", .. connection]);
+
+        await loading.CancelAsync();
+        int written = (await load).Sum();
+        await client.SyncAsync("/", Stop);
+        Assert.Equal([1], (await client.GetAsync("/app/key", Stop)).Data.ToArray());
+        Assert.Equal(written, (await client.GetAsync("/load", Stop)).Stat.Version);
+    }
+
+    [Fact]
+    public async Task Each_restore_of_one_backup_gives_higher_tokens_and_clients_learn_of_it()
+    {
+        // The hold lasts as long as the longest session of the backup. A busy machine may expire such a session, so every call is repeated.
+        _maxSessionTimeout = TimeSpan.FromSeconds(2);
+        await using CoordinationClient client = Connect(_maxSessionTimeout);
+        await SetAsync(client, 1);
+        await BackUpAsync();
+        long token = await SetAsync(client, 2);
+        ConcurrentQueue<SessionChange> changes = new();
+        using IDisposable subscription = client.SessionChanges.Subscribe(new Collector(changes));
+        int Resets() => changes.Where(static change => change.Session.HistoryWasReset).DistinctBy(static change => change.Session.Id).Count();
+
+        for (int round = 1; round <= 2; round++)
+        {
+            await StopAllAsync();
+            await _tool.SucceedAsync(["restore", "backup.gz", .. AllDirectories]);
+            await StartAsync(1, 2, 3);
+            await Eventually.HoldsAsync(() => Resets() == round, Patience, static () => "the client did not report the restore", Stop);
+            Assert.Equal([1], (await RepeatAsync(() => client.GetAsync("/key", Stop))).Data.ToArray());
+            Assert.True(await SetAsync(client, 3) > token);
+
+            // These elections would take a few milliseconds each, and leave the clock behind.
+            for (int i = 0; round == 1 && i < 6; i++)
+                await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Stop)).Id % 3) + 1, Stop);
+            token = await SetAsync(client, 4);
+
+            // A restore on a new machine has only the clock.
+            await _tool.SucceedAsync("restore", "backup.gz", "--data-dir", $"elsewhere{round}", "--skip-running-check");
+            Assert.True(Directory.GetFiles(_tool.Directory.Combine($"elsewhere{round}/version-2"), "snapshot.*") is [var snapshot]
+                && Convert.ToInt64(Path.GetExtension(snapshot)[1..], 16) > token);
+        }
+
+        // An ordinary expiry after an election is no reset.
+        await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Stop)).Id % 3) + 1, Stop);
+        await _ensemble.ExpireSessionAsync(client.Session.Id, Stop);
+        await SetAsync(client, 5);
+        Assert.False(client.Session.HistoryWasReset);
+    }
+
+    [Fact]
+    public async Task An_old_member_is_refused_and_the_hold_reaches_every_new_member()
+    {
+        await using (CoordinationClient client = Connect())
+            await SetAsync(client, 1);
+        await BackUpAsync();
+        string[] restore = ["restore", "backup.gz", "--data-dir", _ensemble[1].DataDirectory, "--hold", "1h", "--json"];
+        (await _tool.RunAsync(restore)).Expect(ExitCodes.Conflict, "already has data");
+        (await _tool.RunAsync([.. restore, "--overwrite"])).Expect(ExitCodes.Conflict, "A server is running at");
+        (await _tool.RunAsync([.. restore, "--overwrite", "--skip-running-check"])).Expect(ExitCodes.DirectoryLocked);
+
+        await StopAllAsync();
+        JsonElement first = (await _tool.SucceedAsync([.. restore, "--overwrite"])).Json;
+        string[] second = ["restore", first.GetProperty("snapshot").GetString()!, "--data-dir", _ensemble[2].DataDirectory, "--overwrite", "--json"];
+        (await _tool.RunAsync(second)).Expect(ExitCodes.Usage, "add --join");
+        Assert.Equal(first.GetProperty("identity").GetString(), (await _tool.SucceedAsync([.. second, "--join"])).Json.GetProperty("identity").GetString());
+
+        await StartAsync(1, 2);
+        await _ensemble.RestartAsync(3, Stop);
+        await Eventually.HoldsAsync(() => Log.Any(static line => line.Contains("it has data of ensemble", StringComparison.Ordinal)), Patience, static () => "no refusal", Stop);
+        Assert.Equal(EmbeddedMemberState.Looking, _ensemble[3].State);
+
+        // An empty member learns of the hold from the leader, and keeps it as the leader.
+        await _ensemble.StopAsync(3, Stop);
+        Directory.Delete(Path.Combine(_ensemble[3].DataDirectory, "version-2"), recursive: true);
+        await StartAsync(3);
+        await AssertHeldAsync();
+        await _ensemble.TransferLeadershipAsync(3, Stop);
+        await AssertHeldAsync();
+        await StopAllAsync();
+        await StartAsync(1, 2, 3);
+        await AssertHeldAsync();
+    }
+
+    private ConcurrentQueue<string> Log { get; } = new();
+
+    private void Configure(long id, CoordinationServerOptions options)
+    {
+        options.Ensemble.HeartbeatTimeout = TimeSpan.FromSeconds(20);
+        options.MaxSessionTimeout = _maxSessionTimeout;
+        options.SnapshotEvery = 100;
+        options.LogPreallocation = 64 << 10;
+        options.HistoryRetention = TimeSpan.FromHours(1);
+        options.DiskReserve = 0;
+        options.Admin.Port = 0;
+        options.Security.SuperDigest = DigestIdentity.Create("super", Password);
+    }
+
+    private CoordinationClient Connect(TimeSpan? sessionTimeout = null) => CoordinationClient.Create(_ensemble.ConnectionString, options =>
+        (options.SessionTimeout, options.OperationTimeout) = (sessionTimeout ?? Patience, Patience));
+
+    private Task<CommandResult> BackUpAsync() =>
+        _tool.SucceedAsync("backup", "backup.gz", "--admin", $"http://{_ensemble.Leader!.Host!.Http!.AdminEndpoint}");
+
+    private async Task StopAllAsync()
+    {
+        foreach (EmbeddedMember member in _ensemble.Members)
+            await _ensemble.KillAsync(member.Id);
+    }
+
+    private async Task StartAsync(params long[] ids)
+    {
+        foreach (long id in ids)
+            await _ensemble.RestartAsync(id, Stop);
+        foreach (long id in ids)
+            await _ensemble.WaitForMemberAsync(id, Stop).AsTask().WaitAsync(Patience, Stop);
+    }
+
+    private async Task AssertHeldAsync()
+    {
+        foreach (EmbeddedMember member in _ensemble.Members)
+        {
+            await _ensemble.WaitForMemberAsync(member.Id, Stop);
+            Exception? refusal = await Record.ExceptionAsync(async () => (await RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), 60_000)).Dispose());
+            Assert.True(refusal is IOException or SocketException, $"Member {member.Id} did not refuse a session: {refusal}");
+        }
+    }
+
+    private static async Task<int> LoadAsync(CoordinationClient client, CancellationToken end)
+    {
+        int count = 0;
+        for (; !end.IsCancellationRequested; count++)
+            await client.SetAsync("/load", new byte[100], cancellationToken: Stop);
+        return count;
+    }
+
+    private static async Task AfterMoreWritesAsync(CoordinationClient client)
+    {
+        int target = (await client.GetAsync("/load", Stop)).Stat.Version + 600;
+        await Eventually.HoldsAsync(async () => (await client.GetAsync("/load", Stop)).Stat.Version >= target, Patience, static () => "the load stalled", Stop);
+    }
+
+    /// <returns>The zxid of the write, which is what a lock would use as its token.</returns>
+    private static async Task<long> SetAsync(CoordinationClient client, byte value) =>
+        (await RepeatAsync(() => client.CreateOrSetAsync("/key", new[] { value }, Stop))).Mzxid;
+
+    private static async Task<T> RepeatAsync<T>(Func<ValueTask<T>> call)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await call();
+            }
+            catch (CoordinationException e) when (attempt < 20 && e is OutcomeUnknownException or ConnectionUnavailableException)
+            {
+                // The session was lost.
+            }
+        }
+    }
+
+    private sealed class Collector(ConcurrentQueue<SessionChange> changes) : IObserver<SessionChange>
+    {
+        public void OnNext(SessionChange value) => changes.Enqueue(value);
+
+        public void OnError(Exception error)
+        {
+        }
+
+        public void OnCompleted()
+        {
+        }
+    }
+}
