@@ -17,6 +17,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly TestTool _tool = new();
+    private readonly MemberLog _log = new();
     private EmbeddedEnsemble _ensemble = null!;
     private TimeSpan _maxSessionTimeout = TimeSpan.FromMinutes(1);
 
@@ -27,13 +28,15 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         (_tool.Variables["COORDINATION_USER"], _tool.Variables["COORDINATION_PASSWORD"]) = ("super", Password);
-        _ensemble = await EmbeddedEnsemble.StartAsync(3, new EmbeddedEnsembleOptions { InitLimit = 150, SyncLimit = 150, Configure = Configure }, Stop);
+        EmbeddedEnsembleOptions options = new() { InitLimit = 150, SyncLimit = 150, LoggerFactory = _log, Configure = Configure };
+        _ensemble = await EmbeddedEnsemble.StartAsync(3, options, Stop);
     }
 
     public async ValueTask DisposeAsync()
     {
         await _tool.DisposeAsync();
         await _ensemble.DisposeAsync();
+        _log.Dispose();
     }
 
     [Fact]
@@ -75,7 +78,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         await BackUpAsync();
         long token = await SetAsync(client, 2);
         ConcurrentQueue<SessionChange> changes = new();
-        using IDisposable subscription = client.SessionChanges.Subscribe(new Collector(changes));
+        using IDisposable subscription = client.SessionChanges.Subscribe(changes.Enqueue);
         int Resets() => changes.Where(static change => change.Session.HistoryWasReset).DistinctBy(static change => change.Session.Id).Count();
 
         for (int round = 1; round <= 2; round++)
@@ -124,7 +127,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
 
         await StartAsync(1, 2);
         await _ensemble.RestartAsync(3, Stop);
-        await Eventually.HoldsAsync(() => Log.Any(static line => line.Contains("it has data of ensemble", StringComparison.Ordinal)), Patience, static () => "no refusal", Stop);
+        await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), Patience, _log.ToString, Stop);
         Assert.Equal(EmbeddedMemberState.Looking, _ensemble[3].State);
 
         // An empty member learns of the hold from the leader, and keeps it as the leader.
@@ -138,8 +141,6 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         await StartAsync(1, 2, 3);
         await AssertHeldAsync();
     }
-
-    private ConcurrentQueue<string> Log { get; } = new();
 
     private void Configure(long id, CoordinationServerOptions options)
     {
@@ -213,19 +214,6 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             {
                 // The session was lost.
             }
-        }
-    }
-
-    private sealed class Collector(ConcurrentQueue<SessionChange> changes) : IObserver<SessionChange>
-    {
-        public void OnNext(SessionChange value) => changes.Enqueue(value);
-
-        public void OnError(Exception error)
-        {
-        }
-
-        public void OnCompleted()
-        {
         }
     }
 }
