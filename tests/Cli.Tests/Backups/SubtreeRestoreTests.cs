@@ -35,8 +35,8 @@ public sealed class SubtreeRestoreTests
         Assert.Contains($"as of 0x{last.Stat.Czxid:x} (20", result.Output, StringComparison.Ordinal);
         Assert.Contains("5 created, 0 overwritten, 0 unchanged, 0 kept, 1 ephemeral skipped", result.Output, StringComparison.Ordinal);
         Assert.Equal(["a b"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names);
-        Assert.Equal([9], (await tool.Client.GetAsync("/app", Stop)).Data.ToArray());
-        Assert.Equal([0, 255], (await tool.Client.GetAsync("/app/a b", Stop)).Data.ToArray());
+        Assert.Equal([9], (await tool.Client.TryGetAsync("/app", Stop))!.Data.ToArray());
+        Assert.Equal([0, 255], (await tool.Client.TryGetAsync("/app/a b", Stop))!.Data.ToArray());
         Assert.Equal(NoAdmin, (await tool.Client.GetAclAsync("/app/a b", Stop)).Entries);
 
         // Clients cannot see the kind of a znode.
@@ -62,10 +62,10 @@ public sealed class SubtreeRestoreTests
 
         JsonElement kept = (await tool.RunAsync(restore)).Expect(ExitCodes.Success, "--overwrite").Json.GetProperty("kept");
         Assert.Equal(["/app", "/app/changed"], kept.EnumerateArray().Select(static path => path.GetString()), StringComparer.Ordinal);
-        Assert.Equal([2], (await tool.Client.GetAsync("/app/changed", Stop)).Data.ToArray());
+        Assert.Equal([2], (await tool.Client.TryGetAsync("/app/changed", Stop))!.Data.ToArray());
 
         await tool.SucceedAsync([.. restore, "--overwrite"]);
-        Assert.Equal([1], (await tool.Client.GetAsync("/app/changed", Stop)).Data.ToArray());
+        Assert.Equal([1], (await tool.Client.TryGetAsync("/app/changed", Stop))!.Data.ToArray());
         Assert.Equal(Acl.Open, (await tool.Client.GetAclAsync("/app", Stop)).Entries);
         Assert.Equal(["changed", "gone", "new"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names.Order(StringComparer.Ordinal));
     }
@@ -79,7 +79,7 @@ public sealed class SubtreeRestoreTests
         await tool.SucceedAsync(
             "restore", Path.Combine(tool.Server.DataDirectory, "version-2"), "--subtree", "/app", "--into", "/copy", "-s", $"{tool.Server.ConnectionString}/shop");
 
-        Assert.Equal([1], (await tool.Client.GetAsync("/shop/copy/key", Stop)).Data.ToArray());
+        Assert.Equal([1], (await tool.Client.TryGetAsync("/shop/copy/key", Stop))!.Data.ToArray());
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class BackupFileTests
 
         await using ApacheServer restored = await ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = old }, Stop);
         await using CoordinationClient reader = Connect(restored);
-        Assert.Equal([2], (await reader.GetAsync("/a/b", Stop)).Data.ToArray());
+        Assert.Equal([2], (await reader.TryGetAsync("/a/b", Stop))!.Data.ToArray());
         Assert.Null(await reader.ExistsAsync("/lock", Stop));
         Assert.Equal(second, new Zxid((await reader.CreateAsync("/after", cancellationToken: Stop)).Stat.Czxid).Epoch);
     }

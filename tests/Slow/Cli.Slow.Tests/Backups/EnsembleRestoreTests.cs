@@ -64,8 +64,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         await loading.CancelAsync();
         int written = (await load).Sum();
         await client.SyncAsync("/", Stop);
-        Assert.Equal([1], (await client.GetAsync("/app/key", Stop)).Data.ToArray());
-        Assert.Equal(written, (await client.GetAsync("/load", Stop)).Stat.Version);
+        Assert.Equal([1], (await client.TryGetAsync("/app/key", Stop))!.Data.ToArray());
+        Assert.Equal(written, (await client.TryGetAsync("/load", Stop))!.Stat.Version);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             await _tool.SucceedAsync(["restore", "backup.gz", .. AllDirectories]);
             await StartAsync(1, 2, 3);
             await Eventually.HoldsAsync(() => Resets() == round, Patience, static () => "the client did not report the restore", Stop);
-            Assert.Equal([1], (await RepeatAsync(() => client.GetAsync("/key", Stop))).Data.ToArray());
+            Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Stop)))!.Data.ToArray());
             Assert.True(await SetAsync(client, 3) > token);
 
             // These elections would take a few milliseconds each, and leave the clock behind.
@@ -194,8 +194,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
 
     private static async Task AfterMoreWritesAsync(CoordinationClient client)
     {
-        int target = (await client.GetAsync("/load", Stop)).Stat.Version + 600;
-        await Eventually.HoldsAsync(async () => (await client.GetAsync("/load", Stop)).Stat.Version >= target, Patience, static () => "the load stalled", Stop);
+        int target = (await client.TryGetAsync("/load", Stop))!.Stat.Version + 600;
+        await Eventually.HoldsAsync(async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Patience, static () => "the load stalled", Stop);
     }
 
     /// <returns>The zxid of the write, which is what a lock would use as its token.</returns>
