@@ -110,31 +110,11 @@ internal sealed partial class SessionDriver
         credentials.SendAll(connection, now);
         requests.RestoreWatches(connection, now);
         publisher.Connected(session, connection);
-        CheckHistory(connection, now);
+        _history.Connected(connection, now);
         if (session.IsReadOnly)
             connector.ReadWriteSearch.Start(connector.Servers, LeaveReadOnlyServer);
         requests.Watches.Reconnected();
         connector.Succeeded();
-    }
-
-    /// <summary>Asks what the servers' history has become, ahead of the queued requests. Otherwise an idle client would learn it late.</summary>
-    private void CheckHistory(ServerConnection connection, TimeSpan now)
-    {
-        SeenHistory seen = session.Seen;
-        if (seen.ToCompare != 0 || (seen.WasRefused && seen.Restore.NeedsResponse))
-            requests.WritePing(connection, now);
-        seen.WasRefused = false;
-        if (seen.Restore.NeedsIdentity)
-            requests.Write(connection, new IdentityRequest(identity => ReportRestore(seen.Restore.IdentityRead(identity))), now);
-    }
-
-    private void ReportRestore(bool wasRestored)
-    {
-        if (!wasRestored)
-            return;
-
-        log.HistoryRestored();
-        publisher.HistoryWasReset();
     }
 
     private void LeaveReadOnlyServer(IPEndPoint writable, string host)

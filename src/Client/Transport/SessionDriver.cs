@@ -31,6 +31,7 @@ internal sealed partial class SessionDriver(
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
 
+    private readonly HistoryMonitor _history = new(session, publisher, requests, log);
     private ServerConnection? _connection;
     private bool _isNewSession;
     private bool _isClosing;
@@ -229,10 +230,8 @@ internal sealed partial class SessionDriver(
         }
 
         ReplyHeader header = ReplyHeader.Read(ref reader);
-        if (session.Seen.ToCompare != 0 && connection.Stage == ConnectionStage.Established)
-            CompareHistory(header.Zxid);
-        if (session.Seen.Restore.NeedsResponse && connection.Stage == ConnectionStage.Established)
-            ReportRestore(session.Seen.Restore.Responded(header.Zxid));
+        if (connection.Stage == ConnectionStage.Established)
+            _history.Responded(header.Zxid);
         if (header.Xid == WellKnownXid.Auth)
         {
             HandleCredentialReply(header, now);
@@ -260,16 +259,5 @@ internal sealed partial class SessionDriver(
                 SessionEnded("the client closed it", now);
                 break;
         }
-    }
-
-    private void CompareHistory(long zxid)
-    {
-        // A read-only server may lag behind the ensemble, so its zxid proves nothing.
-        long seen = session.Seen.ToCompare;
-        if (session.IsReadOnly || !session.Seen.IsAheadOf(zxid))
-            return;
-
-        log.HistoryReset(seen, zxid);
-        publisher.HistoryWasReset();
     }
 }
