@@ -10,8 +10,6 @@ internal sealed record Completion(string Text, IReadOnlyList<string> Choices);
 /// <summary>Completes commands, options and znode paths.</summary>
 internal sealed class Completer(Invocation call, CoordinationClient client, CommandTree tree)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
     /// <summary>Completes the last word of the text.</summary>
     public async Task<Completion> CompleteAsync(string text, CancellationToken cancellationToken)
     {
@@ -50,20 +48,18 @@ internal sealed class Completer(Invocation call, CoordinationClient client, Comm
 
     private async Task<Completion> CompletePathAsync(string text, ShellWord word, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(Timeout);
         try
         {
             string parent = word.Text[..(word.Text.LastIndexOf('/') + 1)];
             ZnodePath path = call.ResolvePath(parent + ".");
             string[] names =
             [
-                .. (await client.GetChildrenAsync(path, timeout.Token)).Names.Where(n => n.StartsWith(word.Text[parent.Length..], StringComparison.Ordinal)),
+                .. (await client.GetChildrenAsync(path, cancellationToken)).Names.Where(n => n.StartsWith(word.Text[parent.Length..], StringComparison.Ordinal)),
             ];
-            bool hasChildren = names is [var only] && await client.ExistsAsync(path / only, timeout.Token) is { NumChildren: > 0 };
+            bool hasChildren = names is [var only] && await client.ExistsAsync(path / only, cancellationToken) is { NumChildren: > 0 };
             return Choose(text, word, parent, names, hasChildren ? "/" : " ");
         }
-        catch (Exception e) when (e is CoordinationException or CliException or OperationCanceledException)
+        catch (Exception e) when (e is CoordinationException or CliException)
         {
             return new(text, []);
         }

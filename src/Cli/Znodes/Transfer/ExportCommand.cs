@@ -25,6 +25,10 @@ internal sealed class ExportCommand : CliCommand
         string? file = call.Get(_file) is { } name and not "-" ? call.ResolveFile(name) : null;
         if (Directory.Exists(file))
             throw CliException.Usage($"{file} is a directory. Name the file to write.");
+
+        // The file is replaced by renaming another over it, which would destroy a device.
+        if (Path.GetDirectoryName(file) is "/dev" or "/dev/fd")
+            throw CliException.Usage($"{file} is not a regular file. Leave out --output to write to standard output.");
         if (File.Exists(file) && !call.Get(_overwrite))
             throw new CliException(ExitCodes.Conflict, $"The file {file} already exists. To replace it, pass --overwrite.");
 
