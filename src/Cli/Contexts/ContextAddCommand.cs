@@ -6,7 +6,8 @@ namespace Coordination.Cli.Contexts;
 internal sealed class ContextAddCommand : CliCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The name of the new context." };
-    private readonly Option<string> _from = new("--from") { Description = "Start from this context or context file.", HelpName = "name|file" };
+    private readonly Option<string> _from =
+        new("--from") { Description = "Start from this context or context file.", HelpName = "name|file" };
     private readonly Option<bool> _savePassword = new("--save-password")
     {
         Description = "Store the password in the context's file, which only you can read.",
@@ -14,7 +15,8 @@ internal sealed class ContextAddCommand : CliCommand
     };
 
     private readonly Option<bool> _use = new("--use") { Description = "Make it the current context.", Arity = ArgumentArity.Zero };
-    private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Replace a context of this name.", Arity = ArgumentArity.Zero };
+    private readonly Option<bool> _overwrite =
+        new("--overwrite") { Description = "Replace a context of this name.", Arity = ArgumentArity.Zero };
 
     public ContextAddCommand()
         : base(
@@ -39,7 +41,8 @@ internal sealed class ContextAddCommand : CliCommand
 
         ClientSettings.Validate(context);
         AdminHttp.ParseUrls(context);
-        await ClientSettings.CreateClient(ClientSettings.ToOptions(new() { Server = context.Server, MaxRequestSize = context.MaxRequestSize })).DisposeAsync();
+        await ClientSettings.CreateClient(
+            ClientSettings.ToOptions(new() { Server = context.Server, MaxRequestSize = context.MaxRequestSize })).DisposeAsync();
         if (call.Get(_savePassword))
             context = context with { Password = await ReadPasswordAsync(call, context, cancellationToken), PasswordFile = null };
         context.WithFiles(static path => File.Exists(path) ? path : throw CliException.Usage($"The file {path} does not exist."));

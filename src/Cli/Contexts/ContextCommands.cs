@@ -65,11 +65,13 @@ internal sealed class ContextListCommand : CliCommand
 /// <summary>Chooses the context that commands use by default.</summary>
 internal sealed class ContextUseCommand : CliCommand
 {
-    private readonly Argument<string?> _name = new("name") { Description = "The context, or a context file.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _name =
+        new("name") { Description = "The context, or a context file.", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<bool> _none = new("--none") { Description = "Use no context by default.", Arity = ArgumentArity.Zero };
 
     public ContextUseCommand()
-        : base("use", "Choose the context that commands use by default.", "coordination context use prod", "coordination context use --none") =>
+        : base(
+            "use", "Choose the context that commands use by default.", "coordination context use prod", "coordination context use --none") =>
         AddAll(_name, _none);
 
     public override bool UsesConnection => false;
@@ -121,7 +123,8 @@ internal sealed class ContextShowCommand : CliCommand
             TlsKeyPassword = context.TlsKeyPassword is null ? null : Mask,
         });
         using JsonDocument json = InputFile.ParseJson(text, "The context");
-        call.Output.Result(json.RootElement, json.RootElement.EnumerateObject().Select(static setting => $"{setting.Name,-20}{setting.Value}"));
+        call.Output.Result(
+            json.RootElement, json.RootElement.EnumerateObject().Select(static setting => $"{setting.Name,-20}{setting.Value}"));
         return ExitCodes.Success;
     }
 }

@@ -52,7 +52,8 @@ internal abstract class CliCommand : Command
     }
 
     /// <summary>Adds <c>--yes</c>, which answers <see cref="Invocation.ConfirmAsync"/>.</summary>
-    protected void AddYesOption() => Add(Yes = new("--yes", "-y") { Description = "Do not ask for confirmation.", Arity = ArgumentArity.Zero });
+    protected void AddYesOption() =>
+        Add(Yes = new("--yes", "-y") { Description = "Do not ask for confirmation.", Arity = ArgumentArity.Zero });
 }
 
 /// <summary>A command that only holds subcommands, such as <c>config</c>. Its help shows the first example of each.</summary>

@@ -54,13 +54,15 @@ internal sealed class CommandTree
         Command command = parsed.CommandResult.Command;
         string[] options = [.. given.TakeWhile(static argument => argument != "--")];
         string[] definitions = command is CliCommand { AcceptsDefinitions: true } ? Array.FindAll(options, IsDefinition) : [];
-        string[] prepared = [.. options.Where(a => !definitions.Contains(a)).SelectMany(a => Unbundle(a, command)), .. given[options.Length..]];
+        string[] prepared =
+            [.. options.Where(a => !definitions.Contains(a)).SelectMany(a => Unbundle(a, command)), .. given[options.Length..]];
         return (prepared.SequenceEqual(given) ? parsed : Root.Parse(prepared, literal), definitions);
     }
 
     public bool AsksForJson(ParseResult parsed) => parsed.GetResult(_json) is { Implicit: false };
 
-    public bool AsksForVersion(ParseResult parsed) => parsed.CommandResult.Command == Root && parsed.GetResult(_version) is { Implicit: false };
+    public bool AsksForVersion(ParseResult parsed) => parsed.CommandResult.Command == Root
+        && parsed.GetResult(_version) is { Implicit: false };
 
     /// <summary>Returns the command to run, or throws if the command line is invalid.</summary>
     public CliCommand Validate(ParseResult parsed, bool inShell)
@@ -92,7 +94,8 @@ internal sealed class CommandTree
 
     // Splits -ry into -r and -y if every letter is a flag of the command.
     private static string[] Unbundle(string argument, Command command) =>
-        argument is ['-', not '-', _, ..] && argument.Length <= 5 && argument[1..].Select(static letter => $"-{letter}").ToArray() is var flags
+        argument is ['-', not '-', _, ..] && argument.Length <= 5
+            && argument[1..].Select(static letter => $"-{letter}").ToArray() is var flags
         && Array.TrueForAll(flags, flag => command.Options.Any(option => option is Option<bool> && option.Aliases.Contains(flag)))
             ? flags
             : [argument];
@@ -102,7 +105,8 @@ internal sealed class CommandTree
     // The parser accepts a mistyped option as a value. Only the name is returned, because a secret may follow it.
     private static string? UnknownOption(ParseResult parsed)
     {
-        var literal = new HashSet<Token>(parsed.Tokens.SkipWhile(static t => t.Type != TokenType.DoubleDash), ReferenceEqualityComparer.Instance);
+        var literal =
+            new HashSet<Token>(parsed.Tokens.SkipWhile(static t => t.Type != TokenType.DoubleDash), ReferenceEqualityComparer.Instance);
         return parsed.CommandResult.Children.OfType<ArgumentResult>()
             .SelectMany(static argument => argument.Tokens)
             .Where(token => !literal.Contains(token))

@@ -55,7 +55,8 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
         }
 
         string path = "/" + string.Join('/', names);
-        return ZnodePath.Violation(path) is { } reason ? throw CliException.Usage($"'{path}' is not a valid znode path: {reason}.") : new(path);
+        return ZnodePath.Violation(
+            path) is { } reason ? throw CliException.Usage($"'{path}' is not a valid znode path: {reason}.") : new(path);
     }
 
     /// <summary>Returns the absolute path of a file that the user named.</summary>
@@ -75,7 +76,8 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
         if (parsed.CommandResult.Command is CliCommand { Yes: { } yes } && Get(yes))
             return;
         if (!terminal.IsInputTerminal)
-            throw new CliException(ExitCodes.Declined, $"{question} Standard input is not a terminal, so pass --yes to confirm. Nothing was changed.");
+            throw new CliException(
+                ExitCodes.Declined, $"{question} Standard input is not a terminal, so pass --yes to confirm. Nothing was changed.");
 
         output.Prompt($"{question} [y/N] ");
         string? answer = await terminal.ReadLineAsync(hidden: false, cancellationToken);

@@ -24,7 +24,8 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
         IsOutputTerminal = !Console.IsOutputRedirected;
         IsErrorTerminal = !Console.IsErrorRedirected;
         WorkingDirectory = Environment.CurrentDirectory;
-        var variables = new Dictionary<string, string>(OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
+        var variables =
+            new Dictionary<string, string>(OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
         foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())
             variables[(string)variable.Key] = (string?)variable.Value ?? "";
         Variables = variables;

@@ -54,7 +54,8 @@ internal sealed class Completer(Invocation call, CoordinationClient client, Comm
             ZnodePath path = call.ResolvePath(parent + ".");
             string[] names =
             [
-                .. (await client.GetChildrenAsync(path, cancellationToken)).Names.Where(n => n.StartsWith(word.Text[parent.Length..], StringComparison.Ordinal)),
+                .. (await client.GetChildrenAsync(path, cancellationToken))
+                    .Names.Where(n => n.StartsWith(word.Text[parent.Length..], StringComparison.Ordinal)),
             ];
             bool hasChildren = names is [var only] && await client.ExistsAsync(path / only, cancellationToken) is { NumChildren: > 0 };
             return Choose(text, word, parent, names, hasChildren ? "/" : " ");

@@ -59,13 +59,15 @@ internal sealed class LineEditor(Terminal terminal, IReadOnlyList<string> histor
     private static int LastWord(string text) => text.Length - (text.TrimEnd(' ', '/').LastIndexOfAny([' ', '/']) + 1);
 
     private static int FirstWord(string text) =>
-        text.TrimStart(' ', '/') is var rest && rest.IndexOfAny([' ', '/']) is >= 0 and var end ? text.Length - rest.Length + end : text.Length;
+        text.TrimStart(' ', '/') is var rest
+            && rest.IndexOfAny([' ', '/']) is >= 0 and var end ? text.Length - rest.Length + end : text.Length;
 
     // Returns the end or the start of the text that fits into a number of columns.
     private static string Fit(string text, int columns, bool keepEnd)
     {
         int length = Math.Min(text.Length, Math.Max(0, columns));
-        while (Part().GetCellWidth() > Math.Max(0, columns) || (length > 0 && (keepEnd ? char.IsLowSurrogate(Part()[0]) : char.IsHighSurrogate(Part()[^1]))))
+        while (Part().GetCellWidth() > Math.Max(0, columns)
+            || (length > 0 && (keepEnd ? char.IsLowSurrogate(Part()[0]) : char.IsHighSurrogate(Part()[^1]))))
             length--;
         return Part();
 

@@ -32,7 +32,8 @@ internal sealed class ShellCommand : CliCommand
             return await RunPromptAsync(call, client, session, cancellationToken);
 
         using TextReader reader = script is null
-            ? new StreamReader(call.Terminal.Input, new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true, leaveOpen: true)
+            ? new StreamReader(call.Terminal.Input, new UTF8Encoding(
+                false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true, leaveOpen: true)
             : new StringReader(script);
         try
         {
@@ -44,7 +45,8 @@ internal sealed class ShellCommand : CliCommand
         }
     }
 
-    private static async Task<int> RunPromptAsync(Invocation call, CoordinationClient client, ShellSession session, CancellationToken cancellationToken)
+    private static async Task<int> RunPromptAsync(
+        Invocation call, CoordinationClient client, ShellSession session, CancellationToken cancellationToken)
     {
         var history = new ShellHistory(new ContextStore(call.Terminal).Home, call.Output);
         var editor = new LineEditor(call.Terminal, history.Lines, new Completer(call, client, session.Tree).CompleteAsync);

@@ -60,8 +60,10 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
                 (_previous, call.CurrentPath) = (call.CurrentPath, target);
                 break;
             case ["help" or "?"] or ["help", "cd" or "pwd" or "exit"] or ["cd" or "pwd" or "exit", "--help" or "-h"]:
-                call.Output.Lines(Tree.Root.Subcommands.Where(static c => IsAvailable(c.Name)).Select(static c => $"  {c.Name,-10}{c.Description}"));
-                call.Output.Lines(["", .. Guide.ReplaceLineEndings("\n").Split('\n'), "Type 'help COMMAND' for a command's options and examples."]);
+                call.Output.Lines(
+                    Tree.Root.Subcommands.Where(static c => IsAvailable(c.Name)).Select(static c => $"  {c.Name,-10}{c.Description}"));
+                call.Output.Lines(
+                    ["", .. Guide.ReplaceLineEndings("\n").Split('\n'), "Type 'help COMMAND' for a command's options and examples."]);
                 break;
             case ["cd" or "pwd" or "exit" or "quit", ..]:
                 throw CliException.Usage($"Too many arguments for {words[0]}. Quote a path that contains spaces.");

@@ -40,7 +40,8 @@ internal static class ShellWords
             char next = i + 1 < line.Length ? line[i + 1] : '\0';
 
             // A backslash before an ordinary character is kept, so that Windows file names work.
-            if (c == '\\' && (quote == '\0' ? IsSpecial(next) || (i == start && next is ('{' or '[')) : quote == '"' && next is ('"' or '\\')))
+            if (c == '\\'
+                && (quote == '\0' ? IsSpecial(next) || (i == start && next is ('{' or '[')) : quote == '"' && next is ('"' or '\\')))
                 text.Append(line[++i]);
             else if (c == quote || (quote == '\0' && c is ('"' or '\'')))
                 quote = c == quote ? '\0' : c;

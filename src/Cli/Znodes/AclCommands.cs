@@ -115,7 +115,8 @@ internal sealed class AclDigestCommand : CliCommand
         string? password = call.Terminal.IsInputTerminal
             ? await call.Terminal.ReadLineAsync(hidden: true, cancellationToken)
             : await Connection.ReadSecretAsync(call.Terminal, "-", cancellationToken);
-        string id = string.IsNullOrEmpty(password) ? throw CliException.Usage("The password is empty.") : DigestIdentity.Create(user, password);
+        string id =
+            string.IsNullOrEmpty(password) ? throw CliException.Usage("The password is empty.") : DigestIdentity.Create(user, password);
         call.Output.Result(new { Scheme = "digest", Id = id }, id);
         return ExitCodes.Success;
     }

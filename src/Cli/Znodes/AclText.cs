@@ -23,7 +23,8 @@ internal static partial class AclText
     public static bool IsMasked(Acl entry) => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true;
 
     /// <summary>Parses entries. A message never quotes an id, because a mistaken one may contain a password.</summary>
-    public static Acl[] Parse(IEnumerable<string> texts) => [.. texts.SelectMany(static text => Separator.Split(text.Trim())).Select(ParseEntry)];
+    public static Acl[] Parse(IEnumerable<string> texts) =>
+        [.. texts.SelectMany(static text => Separator.Split(text.Trim())).Select(ParseEntry)];
 
     private static Acl ParseEntry(string text)
     {
@@ -32,12 +33,14 @@ internal static partial class AclText
         if (first <= 0 || first == last || letters.Any(static c => !"cdrwa".Contains(c)))
             throw CliException.Usage("An ACL entry must be scheme:id:permissions with the letters c, d, r, w and a, such as world:anyone:r.");
 
-        Permissions permissions = Letters.Where(l => letters.Contains(l.Letter)).Aggregate(Permissions.None, static (all, l) => all | l.Permission);
+        Permissions permissions =
+            Letters.Where(l => letters.Contains(l.Letter)).Aggregate(Permissions.None, static (all, l) => all | l.Permission);
         var entry = new Acl(permissions, text[..first], text[(first + 1)..last]);
 
         // The server accepts any text as a hash, and nobody could then authenticate as the entry's user.
         return entry.Scheme != "digest" || (entry.Id!.Split(':') is [_, var hash] && Base64.IsValid(hash, out int length) && length >= 20)
             ? entry
-            : throw CliException.Usage("A digest entry needs a password hash: digest:USER:HASH:permissions. 'coordination acl digest USER' prints it.");
+            : throw CliException.Usage(
+                "A digest entry needs a password hash: digest:USER:HASH:permissions. 'coordination acl digest USER' prints it.");
     }
 }

@@ -11,10 +11,13 @@ internal sealed class CreateCommand : CliCommand
     private readonly ValueInput _value = new();
     private readonly Option<bool> _parents = ZnodeOptions.Flag("--parents", "Create missing parents too.", "-p");
     private readonly Option<bool> _sequential = ZnodeOptions.Flag("--sequential", "Append a sequence number to the name.");
-    private readonly Option<bool> _ephemeral = ZnodeOptions.Flag("--ephemeral", "Delete the znode when the command or the shell exits.", "-e");
+    private readonly Option<bool> _ephemeral =
+        ZnodeOptions.Flag("--ephemeral", "Delete the znode when the command or the shell exits.", "-e");
     private readonly Option<bool> _container = ZnodeOptions.Flag("--container", "Delete the znode after its last child is deleted.");
-    private readonly Option<TimeSpan?> _ttl = Formats.DurationOption("--ttl", "Delete the znode when it is childless and unchanged for this long.");
-    private readonly Option<string[]> _acl = new("--acl") { Description = "An ACL entry, as for 'acl set'. You can repeat it.", HelpName = "entry" };
+    private readonly Option<TimeSpan?> _ttl =
+        Formats.DurationOption("--ttl", "Delete the znode when it is childless and unchanged for this long.");
+    private readonly Option<string[]> _acl =
+        new("--acl") { Description = "An ACL entry, as for 'acl set'. You can repeat it.", HelpName = "entry" };
 
     public CreateCommand()
         : base("create", "Create a znode.", "coordination create -p /app/greeting hello", "coordination create /jobs/job- --sequential --file job.json") =>
@@ -33,12 +36,14 @@ internal sealed class CreateCommand : CliCommand
         }
         catch (ZnodeNotFoundException e)
         {
-            throw new CliException(ExitCodes.NotFound, $"The parent {ZnodePath.ParentOf(path.Value)} does not exist. To create it, pass --parents.", e);
+            throw new CliException(
+                ExitCodes.NotFound, $"The parent {ZnodePath.ParentOf(path.Value)} does not exist. To create it, pass --parents.", e);
         }
 
         call.Output.Result(new ZnodeJson(created.Path.Value).WithStat(created.Stat), created.Path.Value);
         if (call.Get(_ephemeral) && !call.InShell)
-            call.Output.Warning("The ephemeral znode is deleted now, because the command exits. To keep it, create it in 'coordination shell'.");
+            call.Output.Warning(
+                "The ephemeral znode is deleted now, because the command exits. To keep it, create it in 'coordination shell'.");
         return ExitCodes.Success;
     }
 

@@ -10,8 +10,10 @@ namespace Coordination.Cli.Znodes;
 internal sealed class FindCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();
-    private readonly Argument<string?> _text = new("text") { Description = "Text to find in names or values.", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<string> _name = new("--name") { Description = "Text in the name, or a whole name with * and ?.", HelpName = "text" };
+    private readonly Argument<string?> _text =
+        new("text") { Description = "Text to find in names or values.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Option<string> _name =
+        new("--name") { Description = "Text in the name, or a whole name with * and ?.", HelpName = "text" };
     private readonly Option<string> _value = new("--value") { Description = "Text in the value.", HelpName = "text" };
     private readonly Option<bool> _regex = ZnodeOptions.Flag("--regex", "Treat each text as a regular expression.");
     private readonly Option<bool> _ignoreCase = ZnodeOptions.Flag("--ignore-case", "Ignore case.", "-i");

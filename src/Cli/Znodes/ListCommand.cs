@@ -37,7 +37,8 @@ internal sealed class ListCommand : CliCommand
         }
         else if (call.Json)
         {
-            call.Output.Json(listed.Select(static z => new ZnodeJson(z.Path.Value) { Name = z.Path.Name, Stat = z.IsReadable ? new(z.Stat) : null }));
+            call.Output.Json(
+                listed.Select(static z => new ZnodeJson(z.Path.Value) { Name = z.Path.Name, Stat = z.IsReadable ? new(z.Stat) : null }));
         }
         else
         {

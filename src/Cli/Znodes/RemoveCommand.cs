@@ -81,7 +81,8 @@ internal sealed class RemoveCommand : CliCommand
         }
     }
 
-    private async Task<int> DeleteSubtreesAsync(Invocation call, CoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
+    private async Task<int> DeleteSubtreesAsync(
+        Invocation call, CoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
     {
         List<WalkedZnode> all = await ListAsync(call, client, roots, call.Get(_ifExists), cancellationToken);
 
@@ -94,7 +95,8 @@ internal sealed class RemoveCommand : CliCommand
         string names = ZnodeOptions.Some([.. roots.Select(static root => root.Value)]);
         string inUse = ephemeral > 0 ? $", {ephemeral:N0} ephemeral and in use" : "";
         if (all.Count > 0)
-            await call.ConfirmAsync($"Delete {names}: {Formats.Count(all.Count, "znode")} ({Formats.Bytes(bytes)}{inUse})?", cancellationToken);
+            await call.ConfirmAsync(
+                $"Delete {names}: {Formats.Count(all.Count, "znode")} ({Formats.Bytes(bytes)}{inUse})?", cancellationToken);
 
         int deleted = await DeleteUntilGoneAsync(call, client, roots, all, cancellationToken);
         call.Output.Result(new { Deleted = deleted, Bytes = bytes }, $"Deleted {Formats.Count(deleted, "znode")} ({Formats.Bytes(bytes)}).");

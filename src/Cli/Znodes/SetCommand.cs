@@ -41,7 +41,8 @@ internal sealed class SetCommand : CliCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<ZnodeStat> CreateAsync(CoordinationClient client, ZnodePath path, byte[] value, CancellationToken cancellationToken)
+    private static async Task<ZnodeStat> CreateAsync(
+        CoordinationClient client, ZnodePath path, byte[] value, CancellationToken cancellationToken)
     {
         try
         {
@@ -57,5 +58,6 @@ internal sealed class SetCommand : CliCommand
     private async Task<byte[]> ReadPipedAsync(Invocation call, CancellationToken cancellationToken) =>
         !call.InShell && !call.Terminal.IsInputTerminal && await _value.ReadFileAsync(call, "-", cancellationToken) is [_, ..] piped
             ? piped
-            : throw CliException.Usage("The value is missing. Give it as an argument, with --file or through a pipe. For an empty value, pass \"\".");
+            : throw CliException.Usage(
+                "The value is missing. Give it as an argument, with --file or through a pipe. For an empty value, pass \"\".");
 }

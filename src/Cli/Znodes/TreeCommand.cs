@@ -12,7 +12,8 @@ internal sealed class TreeCommand : CliCommand
     private readonly Option<bool> _values = ZnodeOptions.Flag("--values", "Show the values too.", "-v");
 
     public TreeCommand()
-        : base("tree", "Show a subtree.", "coordination tree /app --values", "coordination tree / --depth 2") => AddAll(_path, _depth, _values);
+        : base("tree", "Show a subtree.", "coordination tree /app --values", "coordination tree / --depth 2") =>
+            AddAll(_path, _depth, _values);
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -53,5 +54,6 @@ internal sealed class TreeCommand : CliCommand
         (znode.Data.IsEmpty ? "" : $" = {SafeText.Preview(znode.Data.Span)}")
         + (znode.IsEphemeral ? " (ephemeral)" : "")
         + (znode.IsReadable ? "" : " (access denied)")
-        + (znode.Depth == options.MaxDepth && znode.Stat.NumChildren is > 0 and var count ? $" ({count:N0} {(count == 1 ? "child" : "children")})" : "");
+        + (znode.Depth == options.MaxDepth
+            && znode.Stat.NumChildren is > 0 and var count ? $" ({count:N0} {(count == 1 ? "child" : "children")})" : "");
 }

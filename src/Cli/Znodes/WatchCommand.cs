@@ -72,7 +72,8 @@ internal sealed class WatchCommand : CliCommand
         if (output.IsJson)
             output.JsonLine(change.After is { } after ? json.WithValue(after.Data).WithStat(after.Stat) : json);
         else
-            output.Line($"{kind} {change.Path}" + (change.After is { Data.IsEmpty: false } z ? $" = {SafeText.Preview(z.Data.Span, 1000)}" : ""));
+            output.Line(
+                $"{kind} {change.Path}" + (change.After is { Data.IsEmpty: false } z ? $" = {SafeText.Preview(z.Data.Span, 1000)}" : ""));
     }
 
     private async Task PrintAsync(Invocation call, IAsyncEnumerable<TreeChange> changes)

@@ -8,7 +8,8 @@ internal static class ZnodeOptions
     public static Argument<string> Path() => new("path") { Description = "The znode." };
 
     /// <summary>Creates a path that defaults to the root, or to the current path in the shell.</summary>
-    public static Argument<string?> OptionalPath() => new("path") { Description = "The znode. The default is /.", Arity = ArgumentArity.ZeroOrOne };
+    public static Argument<string?> OptionalPath() =>
+        new("path") { Description = "The znode. The default is /.", Arity = ArgumentArity.ZeroOrOne };
 
     /// <summary>Creates a flag that never takes the next word as its value.</summary>
     public static Option<bool> Flag(string name, string description, params string[] aliases) =>
@@ -50,5 +51,6 @@ internal static class ZnodeOptions
     }
 
     /// <summary>Lists the first few paths for a message.</summary>
-    public static string Some(IReadOnlyCollection<string> paths) => string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? $" and {paths.Count - 5:N0} more" : "");
+    public static string Some(IReadOnlyCollection<string> paths) =>
+        string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? $" and {paths.Count - 5:N0} more" : "");
 }

@@ -19,7 +19,8 @@ internal static class AdminHttp
             if (text.Contains('@'))
                 throw CliException.Usage("An AdminServer URL must not contain credentials. Pass --user instead.");
 
-            string url = text.Contains("://", StringComparison.Ordinal) ? text : $"{(ClientSettings.UsesTls(settings) ? "https" : "http")}://{text}";
+            string url =
+                text.Contains("://", StringComparison.Ordinal) ? text : $"{(ClientSettings.UsesTls(settings) ? "https" : "http")}://{text}";
             url = url.TrimEnd('/');
             url = url.EndsWith("/commands", StringComparison.Ordinal) ? url[..^"commands".Length] : url + "/";
             return Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.Scheme is "http" or "https"
@@ -100,6 +101,7 @@ internal static class AdminHttp
             : X509Certificate2.CreateFromPemFile(file, tls.KeyFile);
 
         // TLS on Windows rejects a key that exists only in memory.
-        return SslStreamCertificateContext.Create(X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null), chain, offline: true);
+        return SslStreamCertificateContext.Create(
+            X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null), chain, offline: true);
     }
 }

@@ -64,7 +64,8 @@ internal static class ClientSettings
         }
         catch (Exception e) when (e is ArgumentException or FormatException)
         {
-            throw CliException.Usage($"The connection settings are invalid. {e.Message.Replace(" (Parameter 'options')", "", StringComparison.Ordinal)}", e);
+            throw CliException.Usage(
+                $"The connection settings are invalid. {e.Message.Replace(" (Parameter 'options')", "", StringComparison.Ordinal)}", e);
         }
     }
 

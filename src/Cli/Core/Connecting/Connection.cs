@@ -87,7 +87,8 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     public async Task<IReadOnlyList<Uri>> RequireAdminUrlsAsync(CancellationToken cancellationToken) =>
         await GetAdminUrlsAsync(cancellationToken) is [_, ..] urls
             ? urls
-            : throw CliException.Usage("This command needs the AdminServer. Pass --admin http://HOST:8080, set COORDINATION_ADMIN, or use a context that has it.");
+            : throw CliException.Usage(
+                "This command needs the AdminServer. Pass --admin http://HOST:8080, set COORDINATION_ADMIN, or use a context that has it.");
 
     /// <summary>
     /// Creates an HTTP client with the TLS settings and the <c>Authorization</c> header. Only connecting has a timeout. The caller disposes it.
@@ -102,7 +103,8 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             : throw CliException.Usage($"{InputFile.NameOf(file)} contains no password.");
 
     /// <summary>Returns the user's password from the settings, their password file or a prompt.</summary>
-    public static async Task<string> ReadPasswordAsync(ConnectionContext settings, Terminal terminal, Output output, CancellationToken cancellationToken)
+    public static async Task<string> ReadPasswordAsync(
+        ConnectionContext settings, Terminal terminal, Output output, CancellationToken cancellationToken)
     {
         if (settings.Password is not null)
             return settings.Password;
@@ -112,7 +114,8 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             throw CliException.Usage($"The user '{settings.User}' has no password. Set COORDINATION_PASSWORD or pass --password-file.");
 
         output.Prompt($"Password for {settings.User}: ");
-        return await terminal.ReadLineAsync(hidden: true, cancellationToken) is [_, ..] typed ? typed : throw CliException.Usage("The password is empty.");
+        return await terminal.ReadLineAsync(
+            hidden: true, cancellationToken) is [_, ..] typed ? typed : throw CliException.Usage("The password is empty.");
     }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -32,7 +32,8 @@ internal static class ContextFile
         }
         catch (JsonException e)
         {
-            throw CliException.Usage($"{path} is not a valid context file: the setting '{e.Path?.TrimStart('$', '.')}' is unknown or has the wrong type.", e);
+            throw CliException.Usage(
+                $"{path} is not a valid context file: the setting '{e.Path?.TrimStart('$', '.')}' is unknown or has the wrong type.", e);
         }
     }
 

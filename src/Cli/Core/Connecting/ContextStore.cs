@@ -13,17 +13,20 @@ internal sealed class ContextStore(Terminal terminal)
     /// <summary>The name of the context that commands use by default.</summary>
     public string? Current
     {
-        get => Home is not null && File.Exists(CurrentFile) && InputFile.Decode(File.ReadAllBytes(CurrentFile), CurrentFile).Trim() is [_, ..] name
+        get => Home is not null && File.Exists(CurrentFile)
+            && InputFile.Decode(File.ReadAllBytes(CurrentFile), CurrentFile).Trim() is [_, ..] name
             ? name
             : null;
         set => PrivateFile.Write(CurrentFile, value + "\n");
     }
 
     public IEnumerable<string> Names => Home is not null && Directory.Exists(Folder)
-        ? Directory.EnumerateFiles(Folder, "*.json").Select(static file => Path.GetFileNameWithoutExtension(file)).Where(IsName).Order(StringComparer.Ordinal)
+        ? Directory.EnumerateFiles(Folder, "*.json").Select(static file => Path.GetFileNameWithoutExtension(file)).Where(IsName)
+            .Order(StringComparer.Ordinal)
         : [];
 
-    private string RequiredHome => Home ?? throw CliException.Usage("There is no directory for contexts. Set HOME or COORDINATION_CONFIG_DIR.");
+    private string RequiredHome =>
+        Home ?? throw CliException.Usage("There is no directory for contexts. Set HOME or COORDINATION_CONFIG_DIR.");
 
     private string Folder => Path.Combine(RequiredHome, "contexts");
 
@@ -31,7 +34,8 @@ internal sealed class ContextStore(Terminal terminal)
 
     /// <summary>Whether the text is a context's name, as opposed to the path of a context file.</summary>
     public static bool IsName(string text) =>
-        text.Length is > 0 and <= 64 && char.IsLetterOrDigit(text[0]) && text.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.')
+        text.Length is > 0 and <= 64 && char.IsLetterOrDigit(text[0])
+            && text.All(static c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.')
         && !text.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns the file of a named context, which need not exist.</summary>
@@ -43,7 +47,8 @@ internal sealed class ContextStore(Terminal terminal)
     public string Find(string nameOrPath) =>
         !IsName(nameOrPath) ? terminal.ResolveFile(nameOrPath)
         : Home is not null && File.Exists(FileOf(nameOrPath)) ? FileOf(nameOrPath)
-        : throw new CliException(ExitCodes.NotFound, $"The context '{nameOrPath}' does not exist. Run 'coordination context list' to see the contexts.");
+        : throw new CliException(
+            ExitCodes.NotFound, $"The context '{nameOrPath}' does not exist. Run 'coordination context list' to see the contexts.");
 
     public Task<ConnectionContext> ReadAsync(string nameOrPath, CancellationToken cancellationToken) =>
         ContextFile.ReadAsync(terminal, Find(nameOrPath), cancellationToken);

@@ -38,7 +38,8 @@ internal static class Formats
     {
         string rest = text.Replace(" ", "", StringComparison.Ordinal).Trim().ToLowerInvariant();
         if (rest.Contains(':'))
-            return rest.Count(':') == 2 && TimeSpan.TryParse(rest, CultureInfo.InvariantCulture, out TimeSpan span) && span.Ticks >= 0 ? span : null;
+            return rest.Count(':') == 2 && TimeSpan.TryParse(rest, CultureInfo.InvariantCulture, out TimeSpan span)
+                && span.Ticks >= 0 ? span : null;
 
         double seconds = 0;
         do

@@ -92,5 +92,6 @@ internal static class InputFile
         return content.ToArray();
     }
 
-    private static CliException TooLarge(string name, int limit) => CliException.Usage($"{name} is larger than the limit of {limit:N0} bytes.");
+    private static CliException TooLarge(string name, int limit) =>
+        CliException.Usage($"{name} is larger than the limit of {limit:N0} bytes.");
 }

@@ -64,7 +64,8 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
         else
         {
-            Lines(value.ToArray().Chunk(16).Select(static (row, index) => $"{index * 16:x8}  {string.Join(' ', row.Select(b => $"{b:x2}")),-47}  "
+            Lines(value.ToArray().Chunk(16)
+                .Select(static (row, index) => $"{index * 16:x8}  {string.Join(' ', row.Select(b => $"{b:x2}")),-47}  "
                 + string.Concat(row.Select(static b => b is >= 32 and < 127 ? (char)b : '.'))));
         }
     }
@@ -124,7 +125,8 @@ internal sealed class Output(Terminal terminal, bool isJson)
     }
 
     /// <summary>Writes a remark that is not part of the result to standard error.</summary>
-    public void Note(string message) => WriteError(isJson ? Serialize(new { Note = message }, OneLine) : SafeText.Line(message) + Environment.NewLine);
+    public void Note(string message) =>
+        WriteError(isJson ? Serialize(new { Note = message }, OneLine) : SafeText.Line(message) + Environment.NewLine);
 
     /// <summary>Writes a warning to standard error.</summary>
     public void Warning(string message) =>

@@ -67,7 +67,8 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
         for (; count < limit && start + count < writes.Count; count++)
         {
             BatchedWrite write = writes[start + count];
-            bytes += 64 + (3L * write.Path.Value.Length) + write.Data.Length + (write.Options?.Acl?.Sum(static e => 32 + (3 * (e.Id?.Length ?? 0))) ?? 0);
+            bytes += 64 + (3L * write.Path.Value.Length)
+                + write.Data.Length + (write.Options?.Acl?.Sum(static e => 32 + (3 * (e.Id?.Length ?? 0))) ?? 0);
             if (bytes > MaxBytes)
                 break;
         }

@@ -125,7 +125,8 @@ internal static class SubtreeWalker
         }
     }
 
-    private static async Task<Znode?> ReadOneAsync(ICoordinationClient client, ZnodePath path, bool withData, CancellationToken cancellationToken) =>
+    private static async Task<Znode?> ReadOneAsync(
+        ICoordinationClient client, ZnodePath path, bool withData, CancellationToken cancellationToken) =>
         withData ? await client.TryGetAsync(path, cancellationToken)
         : await client.ExistsAsync(path, cancellationToken) is { } stat ? new(path, default, stat)
         : null;

@@ -8,7 +8,8 @@ namespace Coordination.Cli.Znodes;
 internal sealed class ExportCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();
-    private readonly Option<string> _file = new("--output", "-o") { Description = "The file to write. The default is standard output.", HelpName = "file" };
+    private readonly Option<string> _file =
+        new("--output", "-o") { Description = "The file to write. The default is standard output.", HelpName = "file" };
     private readonly Option<bool> _overwrite = ZnodeOptions.Flag("--overwrite", "Replace the file if it exists.");
 
     public ExportCommand()

@@ -7,7 +7,7 @@ namespace Coordination.Cli.Znodes;
 /// <summary>A znode in an export. A null ACL is the open one.</summary>
 internal sealed record ExportedZnode(ZnodePath Path, byte[] Data, IReadOnlyList<Acl>? Acl);
 
-/// <summary>The format of <c>export</c> and <c>import</c>: JSON with one znode on each line, so that exports can be compared and edited.</summary>
+/// <summary>The format of an export: JSON with one znode on each line, so that it can be compared and edited.</summary>
 internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Znodes)
 {
     private const int Version = 1;
@@ -21,7 +21,8 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
         for (int i = 0; i < znodes.Count; i++)
         {
             WalkedZnode znode = znodes[i];
-            var json = new ZnodeJson(znode.Path.Value) { Acl = znode.Acl.SequenceEqual(Acl.Open) ? null : [.. znode.Acl.Select(AclText.Format)] };
+            var json =
+                new ZnodeJson(znode.Path.Value) { Acl = znode.Acl.SequenceEqual(Acl.Open) ? null : [.. znode.Acl.Select(AclText.Format)] };
             yield return $"    {Output.ToJsonLine(json.WithValue(znode.Data))}{(i < znodes.Count - 1 ? "," : "")}";
         }
 
@@ -34,9 +35,12 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
     {
         using JsonDocument document = InputFile.ParseJson(text, name);
         JsonElement top = document.RootElement;
-        if (top.ValueKind != JsonValueKind.Object || !top.TryGetProperty("znodes", out JsonElement list) || list.ValueKind != JsonValueKind.Array)
-            throw CliException.Usage($"{name} is not an export: it has no \"znodes\" array. For application settings, use 'coordination config import'.");
-        if (top.TryGetProperty("version", out JsonElement version) && version.ToString() != $"{Version}")
+        if (top.ValueKind != JsonValueKind.Object || !top.TryGetProperty("znodes", out JsonElement list)
+            || list.ValueKind != JsonValueKind.Array)
+            throw CliException.Usage(
+                $"{name} is not an export: it has no \"znodes\" array. For application settings, use 'coordination config import'.");
+        if (top.TryGetProperty("version", out JsonElement version)
+            && !(double.TryParse(version.ToString(), out double number) && number == Version))
             throw CliException.Usage($"{name} has a format version that this tool cannot read. Update the tool.");
         if (!ZnodePath.TryParse(top.TryGetProperty("root", out JsonElement given) ? given.ToString() : "/", null, out ZnodePath root))
             throw CliException.Usage($"{name}: \"root\" is not a valid znode path.");
@@ -63,7 +67,8 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
 
     /// <summary>Returns the znodes as they would be under another root.</summary>
     public ExportFile MoveTo(ZnodePath root) => new(
-        root, [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);
+        root, [.. Znodes.Select(
+            z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);
 
     private static ExportedZnode ParseZnode(JsonElement element, bool withAcl)
     {

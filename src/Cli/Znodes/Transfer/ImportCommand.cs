@@ -10,7 +10,8 @@ internal sealed class ImportCommand : CliCommand
     private readonly Option<string> _to = new("--to") { Description = "The new path of the exported root.", HelpName = "path" };
     private readonly Option<bool> _overwrite = ZnodeOptions.Flag("--overwrite", "Replace existing values that differ.");
     private readonly Option<bool> _skip = ZnodeOptions.Flag("--skip-existing", "Keep existing values that differ.");
-    private readonly Option<bool> _noAcl = ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes that everyone can access.");
+    private readonly Option<bool> _noAcl =
+        ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes that everyone can access.");
     private readonly Option<bool> _dryRun = ZnodeOptions.Flag("--dry-run", "Show what would change, and change nothing.");
 
     public ImportCommand()
@@ -33,7 +34,8 @@ internal sealed class ImportCommand : CliCommand
         string[] different = [.. plan.Different.Select(static change => change.Znode.Path.Value)];
         if (different.Length > 0 && !overwrite && !call.Get(_skip))
         {
-            throw new CliException(ExitCodes.Conflict, $"Nothing was imported, because it would change {Formats.Count(different.Length, "existing value")}: "
+            throw new CliException(
+                ExitCodes.Conflict, $"Nothing was imported, because it would change {Formats.Count(different.Length, "existing value")}: "
                 + $"{ZnodeOptions.Some(different)}. Pass --overwrite or --skip-existing.");
         }
 
@@ -41,7 +43,8 @@ internal sealed class ImportCommand : CliCommand
         if (!dryRun)
             await WriteAsync(call, plan, overwrite, cancellationToken);
         else if (!call.Json)
-            call.Output.Lines([.. plan.Missing.Select(static z => $"create {z.Path}"), .. different.Select(path => $"{(overwrite ? "update" : "skip")} {path}")]);
+            call.Output.Lines([.. plan.Missing.Select(
+                static z => $"create {z.Path}"), .. different.Select(path => $"{(overwrite ? "update" : "skip")} {path}")]);
 
         (int updated, int skipped) = overwrite ? (different.Length, 0) : (0, different.Length);
         call.Output.Result(
@@ -63,7 +66,8 @@ internal sealed class ImportCommand : CliCommand
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {
-            call.Output.Note($"Stopped after {writer.Applied:N0} of {Formats.Count(writes.Count, "write")}. Run the import again to continue.");
+            call.Output.Note(
+                $"Stopped after {writer.Applied:N0} of {Formats.Count(writes.Count, "write")}. Run the import again to continue.");
             throw;
         }
         finally

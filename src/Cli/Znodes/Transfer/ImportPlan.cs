@@ -91,7 +91,8 @@ internal sealed class ImportPlan
         }
 
         if (overwrite)
-            writes.AddRange(Different.Select(static change => new BatchedWrite(WriteKind.Set, change.Znode.Path, change.Znode.Data, change.Version)));
+            writes.AddRange(
+                Different.Select(static change => new BatchedWrite(WriteKind.Set, change.Znode.Path, change.Znode.Data, change.Version)));
         return writes;
     }
 
