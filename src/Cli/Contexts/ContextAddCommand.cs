@@ -53,7 +53,8 @@ internal sealed class ContextAddCommand : CliCommand
         bool isCurrent = store.Current == name;
         call.Output.Result(
             new { Name = name, File = file, Current = isCurrent },
-            $"Saved the context '{name}'. " + (isCurrent ? "Commands now use it." : $"Pass --context {name}, or run 'coordination context use {name}'."));
+            $"Saved the context '{name}'. "
+                + (isCurrent ? "Commands now use it." : $"Pass --context {name}, or run 'coordination context use {name}'."));
         return ExitCodes.Success;
     }
 

@@ -61,8 +61,8 @@ internal sealed class CommandTree
 
     public bool AsksForJson(ParseResult parsed) => parsed.GetResult(_json) is { Implicit: false };
 
-    public bool AsksForVersion(ParseResult parsed) => parsed.CommandResult.Command == Root
-        && parsed.GetResult(_version) is { Implicit: false };
+    public bool AsksForVersion(ParseResult parsed) =>
+        parsed.CommandResult.Command == Root && parsed.GetResult(_version) is { Implicit: false };
 
     /// <summary>Returns the command to run, or throws if the command line is invalid.</summary>
     public CliCommand Validate(ParseResult parsed, bool inShell)
@@ -95,7 +95,7 @@ internal sealed class CommandTree
     // Splits -ry into -r and -y if every letter is a flag of the command.
     private static string[] Unbundle(string argument, Command command) =>
         argument is ['-', not '-', _, ..] && argument.Length <= 5
-            && argument[1..].Select(static letter => $"-{letter}").ToArray() is var flags
+        && argument[1..].Select(static letter => $"-{letter}").ToArray() is var flags
         && Array.TrueForAll(flags, flag => command.Options.Any(option => option is Option<bool> && option.Aliases.Contains(flag)))
             ? flags
             : [argument];

@@ -55,8 +55,9 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
         }
 
         string path = "/" + string.Join('/', names);
-        return ZnodePath.Violation(
-            path) is { } reason ? throw CliException.Usage($"'{path}' is not a valid znode path: {reason}.") : new(path);
+        return ZnodePath.Violation(path) is { } reason
+            ? throw CliException.Usage($"'{path}' is not a valid znode path: {reason}.")
+            : new(path);
     }
 
     /// <summary>Returns the absolute path of a file that the user named.</summary>

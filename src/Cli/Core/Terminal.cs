@@ -37,8 +37,8 @@ internal class Terminal
     public bool IsTerminating { get; protected set; }
 
     /// <summary>Returns an environment variable, or null if it is missing or blank.</summary>
-    public string? Variable(string name) => Variables.TryGetValue(name, out string? value)
-        && !string.IsNullOrWhiteSpace(value) ? value : null;
+    public string? Variable(string name) =>
+        Variables.TryGetValue(name, out string? value) && !string.IsNullOrWhiteSpace(value) ? value : null;
 
     /// <summary>Returns the absolute path of a file that the user named. A leading <c>~/</c> is the home directory.</summary>
     public string ResolveFile(string file)

@@ -20,7 +20,11 @@ internal sealed class CreateCommand : CliCommand
         new("--acl") { Description = "An ACL entry, as for 'acl set'. You can repeat it.", HelpName = "entry" };
 
     public CreateCommand()
-        : base("create", "Create a znode.", "coordination create -p /app/greeting hello", "coordination create /jobs/job- --sequential --file job.json") =>
+        : base(
+            "create",
+            "Create a znode.",
+            "coordination create -p /app/greeting hello",
+            "coordination create /jobs/job- --sequential --file job.json") =>
         AddAll([_path, .. _value.Symbols, _parents, _sequential, _ephemeral, _container, _ttl, _acl]);
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)

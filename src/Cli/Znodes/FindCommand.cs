@@ -20,7 +20,11 @@ internal sealed class FindCommand : CliCommand
     private readonly Option<int?> _depth = ZnodeOptions.Depth();
 
     public FindCommand()
-        : base("find", "Find znodes by name or value.", "coordination find /app db1.internal", "coordination find / --name \"*.json\" --value timeout") =>
+        : base(
+            "find",
+            "Find znodes by name or value.",
+            "coordination find /app db1.internal",
+            "coordination find / --name \"*.json\" --value timeout") =>
         AddAll(_path, _text, _name, _value, _regex, _ignoreCase, _depth);
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)

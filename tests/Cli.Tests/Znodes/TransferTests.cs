@@ -6,7 +6,8 @@ namespace Coordination.Cli.Tests.Znodes;
 
 public sealed class TransferTests
 {
-    private const string Edited = "// Edited by hand.\r\n{ \"znodes\": [\r\n  { \"path\": \"/a/grüß\", \"value\": \"€5\" }, /* last */\r\n] }\r\n";
+    private const string Edited =
+        "// Edited by hand.\r\n{ \"version\": 1.0, \"znodes\": [\r\n  { \"path\": \"/a/grüß\", \"value\": \"€5\" }, /* last */\r\n] }\r\n";
 
     [Fact]
     public async Task An_export_is_readable_and_imports_to_the_same_values_and_ACLs()

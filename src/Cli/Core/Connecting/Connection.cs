@@ -114,8 +114,9 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             throw CliException.Usage($"The user '{settings.User}' has no password. Set COORDINATION_PASSWORD or pass --password-file.");
 
         output.Prompt($"Password for {settings.User}: ");
-        return await terminal.ReadLineAsync(
-            hidden: true, cancellationToken) is [_, ..] typed ? typed : throw CliException.Usage("The password is empty.");
+        return await terminal.ReadLineAsync(hidden: true, cancellationToken) is [_, ..] typed
+            ? typed
+            : throw CliException.Usage("The password is empty.");
     }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;

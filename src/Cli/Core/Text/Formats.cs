@@ -38,8 +38,7 @@ internal static class Formats
     {
         string rest = text.Replace(" ", "", StringComparison.Ordinal).Trim().ToLowerInvariant();
         if (rest.Contains(':'))
-            return rest.Count(':') == 2 && TimeSpan.TryParse(rest, CultureInfo.InvariantCulture, out TimeSpan span)
-                && span.Ticks >= 0 ? span : null;
+            return rest.Count(':') == 2 && rest[0] != '-' && TimeSpan.TryParse(rest, out TimeSpan span) ? span : null;
 
         double seconds = 0;
         do

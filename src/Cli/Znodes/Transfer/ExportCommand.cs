@@ -41,7 +41,7 @@ internal sealed class ExportCommand : CliCommand
         if (ephemeral > 0)
             call.Output.Note($"Left out {Formats.Count(ephemeral, "ephemeral znode")}.");
         if (all.Find(static znode => znode.Acl.Any(AclText.IsMasked)) is { } masked)
-            call.Output.Warning($"The server hid password hashes in the ACL of {masked.Path}, because you lack the ADMIN permission. Importing needs --no-acl.");
+            call.Output.Warning($"Without the ADMIN permission, the ACL of {masked.Path} lacks its hashes. To import it, pass --no-acl.");
 
         IEnumerable<string> lines = ExportFile.Format(root, all);
         if (file is null)

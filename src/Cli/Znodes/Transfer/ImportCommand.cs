@@ -15,7 +15,11 @@ internal sealed class ImportCommand : CliCommand
     private readonly Option<bool> _dryRun = ZnodeOptions.Flag("--dry-run", "Show what would change, and change nothing.");
 
     public ImportCommand()
-        : base("import", "Create the znodes of an export.", "coordination import app.json", "coordination import app.json --to /staging/app --overwrite") =>
+        : base(
+            "import",
+            "Create the znodes of an export.",
+            "coordination import app.json",
+            "coordination import app.json --to /staging/app --overwrite") =>
         AddAll(_file, _to, _overwrite, _skip, _noAcl, _dryRun);
 
     public override string Remarks => """
