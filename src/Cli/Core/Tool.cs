@@ -50,8 +50,8 @@ internal static class Tool
     {
         int code = CliException.CodeOf(exception);
         if (code != ExitCodes.OutputClosed)
-            output.Error(code, code == ExitCodes.Unexpected
-                && exception is not CliException ? exception.ToString() : InToolTerms(exception.Message));
+            output.Error(
+                code, code == ExitCodes.Unexpected && exception is not CliException ? exception.ToString() : InToolTerms(exception.Message));
         return code;
     }
 

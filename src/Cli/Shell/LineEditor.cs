@@ -59,8 +59,9 @@ internal sealed class LineEditor(Terminal terminal, IReadOnlyList<string> histor
     private static int LastWord(string text) => text.Length - (text.TrimEnd(' ', '/').LastIndexOfAny([' ', '/']) + 1);
 
     private static int FirstWord(string text) =>
-        text.TrimStart(' ', '/') is var rest
-            && rest.IndexOfAny([' ', '/']) is >= 0 and var end ? text.Length - rest.Length + end : text.Length;
+        text.TrimStart(' ', '/') is var rest && rest.IndexOfAny([' ', '/']) is >= 0 and var end
+            ? text.Length - rest.Length + end
+            : text.Length;
 
     // Returns the end or the start of the text that fits into a number of columns.
     private static string Fit(string text, int columns, bool keepEnd)

@@ -32,8 +32,11 @@ internal sealed class ShellCommand : CliCommand
             return await RunPromptAsync(call, client, session, cancellationToken);
 
         using TextReader reader = script is null
-            ? new StreamReader(call.Terminal.Input, new UTF8Encoding(
-                false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true, leaveOpen: true)
+            ? new StreamReader(
+                call.Terminal.Input,
+                new UTF8Encoding(false, throwOnInvalidBytes: true),
+                detectEncodingFromByteOrderMarks: true,
+                leaveOpen: true)
             : new StringReader(script);
         try
         {

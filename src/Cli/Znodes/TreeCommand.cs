@@ -54,6 +54,7 @@ internal sealed class TreeCommand : CliCommand
         (znode.Data.IsEmpty ? "" : $" = {SafeText.Preview(znode.Data.Span)}")
         + (znode.IsEphemeral ? " (ephemeral)" : "")
         + (znode.IsReadable ? "" : " (access denied)")
-        + (znode.Depth == options.MaxDepth
-            && znode.Stat.NumChildren is > 0 and var count ? $" ({count:N0} {(count == 1 ? "child" : "children")})" : "");
+        + (znode.Depth == options.MaxDepth && znode.Stat.NumChildren is > 0 and var count
+            ? $" ({count:N0} {(count == 1 ? "child" : "children")})"
+            : "");
 }

@@ -13,8 +13,8 @@ internal static class SafeText
     public static string Block(string text) => Escape(text.Replace("\r\n", "\n", StringComparison.Ordinal), keepLayout: true);
 
     /// <summary>Returns a value as text, or null if it is not UTF-8 or contains a zero byte.</summary>
-    public static string? AsText(ReadOnlySpan<byte> value) => Utf8.IsValid(value)
-        && !value.Contains((byte)0) ? Encoding.UTF8.GetString(value) : null;
+    public static string? AsText(ReadOnlySpan<byte> value) =>
+        Utf8.IsValid(value) && !value.Contains((byte)0) ? Encoding.UTF8.GetString(value) : null;
 
     /// <summary>Returns the start of a value on one line, or its size if it is binary.</summary>
     public static string Preview(ReadOnlySpan<byte> value, int maxLength = 80) => AsText(value) switch

@@ -67,8 +67,8 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
 
     /// <summary>Returns the znodes as they would be under another root.</summary>
     public ExportFile MoveTo(ZnodePath root) => new(
-        root, [.. Znodes.Select(
-            z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);
+        root,
+        [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);
 
     private static ExportedZnode ParseZnode(JsonElement element, bool withAcl)
     {

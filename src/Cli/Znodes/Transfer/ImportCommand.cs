@@ -47,8 +47,8 @@ internal sealed class ImportCommand : CliCommand
         if (!dryRun)
             await WriteAsync(call, plan, overwrite, cancellationToken);
         else if (!call.Json)
-            call.Output.Lines([.. plan.Missing.Select(
-                static z => $"create {z.Path}"), .. different.Select(path => $"{(overwrite ? "update" : "skip")} {path}")]);
+            call.Output.Lines([.. plan.Missing.Select(static z => $"create {z.Path}"),
+                .. different.Select(path => $"{(overwrite ? "update" : "skip")} {path}")]);
 
         (int updated, int skipped) = overwrite ? (different.Length, 0) : (0, different.Length);
         call.Output.Result(
