@@ -149,10 +149,13 @@ public sealed partial class CoordinationClient : ICoordinationClient
     }
 
     /// <summary>Closes the session gracefully and waits up to two seconds for it to close.</summary>
+    /// <remarks>Before that, it spends up to about a second on deleting the empty lock parents that this client created.</remarks>
     /// <returns>A task that completes when the client is closed.</returns>
     public async ValueTask DisposeAsync()
     {
         await LeaveContext.Now();
+        if (_parts is { } parts)
+            await parts.Sweeper.SweepBeforeCloseAsync();
         Dispose();
         await _loop.Ended;
         await _log.WrittenAsync();
