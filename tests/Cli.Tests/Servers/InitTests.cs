@@ -1,0 +1,84 @@
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Configuration;
+
+namespace Coordination.Cli.Tests.Servers;
+
+public sealed class InitTests
+{
+    [Fact]
+    public async Task The_server_accepts_every_generated_setting_and_keys_are_private()
+    {
+        await using var tool = new TestTool();
+
+        CommandResult result = await tool.SucceedAsync("init", "Zoë's ensemble");
+
+        Assert.Contains("coordination serve 'Zoë'", result.Output, StringComparison.Ordinal);
+        string directory = tool.Directory.Combine("Zoë's ensemble");
+        for (int id = 1; id <= 3; id++)
+        {
+            ServerConfiguration read = ServerConfiguration.Read(
+                Path.Combine(directory, $"member-{id}", "zoo.cfg"), [], new Dictionary<string, string>());
+            Assert.Empty(read.Warnings);
+            Assert.Equal((id, 2280 + id, false), (read.Options.Ensemble.MyId, read.Options.Tls.Port, read.Options.PlainPort));
+        }
+
+        foreach (string file in Directory.GetFiles(directory, "*", SearchOption.AllDirectories))
+        {
+            if (!OperatingSystem.IsWindows())
+                Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        }
+    }
+
+    [Fact]
+    public async Task Members_on_named_hosts_get_their_own_certificates_and_the_hosts_paths()
+    {
+        await using var tool = new TestTool();
+
+        CommandResult result = await tool.SucceedAsync(
+            "init", "--hosts", "ZK1.example., 192.0.2.2,[2001:db8::3],", "--data-dir", "/srv/zk/", "--json");
+
+        Assert.Equal("zk1.example:2281,192.0.2.2:2281,[2001:db8::3]:2281", result.Json.GetProperty("connectionString").GetString());
+        string[] lines =
+            await File.ReadAllLinesAsync(tool.Directory.Combine("ensemble/member-2/zoo.cfg"), TestContext.Current.CancellationToken);
+        Assert.Contains("dataDir=/srv/zk", lines);
+        Assert.Contains("ssl.keyStore.location=/etc/coordination/member.pem", lines);
+        Assert.Contains("server.3=[2001:db8::3]:2888:3888", lines);
+        using X509Certificate2 certificate = X509Certificate2.CreateFromPemFile(tool.Directory.Combine("ensemble/member-2/member.pem"));
+        Assert.True(certificate.MatchesHostname("192.0.2.2"));
+        Assert.False(certificate.MatchesHostname("zk1.example"));
+    }
+
+    [Fact]
+    public async Task An_existing_file_stops_init_before_it_writes_anything()
+    {
+        await using var tool = new TestTool();
+        string existing = Path.Combine(Directory.CreateDirectory(tool.Directory.Combine("ensemble")).FullName, "admin.pem");
+        await File.WriteAllTextAsync(existing, "mine", TestContext.Current.CancellationToken);
+
+        (await tool.RunAsync("init")).Expect(ExitCodes.Conflict, "admin.pem already exists");
+
+        Assert.Equal([existing], Directory.GetFileSystemEntries(tool.Directory.Combine("ensemble")));
+        Assert.Equal("mine", await File.ReadAllTextAsync(existing, TestContext.Current.CancellationToken));
+    }
+
+    [Theory]
+    [InlineData("three different hosts", "--hosts", "a,b")]
+    [InlineData("three different hosts", "--hosts", "a,b,A")]
+    [InlineData("loopback", "--hosts", "localhost,b,c")]
+    [InlineData("--client-port", "--hosts", "a:2181,b:2181,c:2181")]
+    [InlineData("others can reach", "--hosts", "0.0.0.0")]
+    [InlineData("used twice", "--client-port", "2887")]
+    [InlineData("65535", "--admin-port", "65535")]
+    [InlineData("65535", "--quorum-port", "1,2")]
+    [InlineData("only to members on three other hosts", "--data-dir", "/srv")]
+    [InlineData("absolute path", "--hosts", "a,b,c", "--config-dir", "etc")]
+    [InlineData("cannot name the directory", "ensemble #2")]
+    public async Task A_mistake_is_named_and_nothing_is_written(string message, params string[] arguments)
+    {
+        await using var tool = new TestTool();
+
+        (await tool.RunAsync(["init", .. arguments])).Expect(ExitCodes.Usage, message);
+
+        Assert.Empty(Directory.GetFileSystemEntries(tool.Directory.Path));
+    }
+}
