@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Packs the five packages and looks inside each: readme, licence, assembly, XML documentation, symbols, and the analyzers in that of the recipes.
-# A package that may use the internals of another must ask for exactly the version it was built with.
+# Packs all packages and checks each one's README, license, assembly, XML documentation, symbols and analyzers. A package that may use
+# the internals of another must depend on its exact version. Then installs the tool outside the checkout and uses its server.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 output=$(mktemp -d)
-trap 'rm -rf "$output"' EXIT
+server=
+trap '[ -z "$server" ] || kill "$server"; rm -rf "$output"' EXIT
 
 # The README's command, with another folder.
 dotnet pack --output "$output" --verbosity quiet
@@ -16,7 +17,7 @@ complain() {
     failures=$((failures + 1))
 }
 
-for project in Protocol Client Recipes Server DataProtection; do
+for project in Protocol Client Recipes Server DataProtection Dashboard ServiceDiscovery Aspire.Hosting DistributedLock Orleans Cli; do
     id="Coordination.$project"
     package=$(find "$output" -name "$id.[0-9]*.nupkg")
     symbols=$(find "$output" -name "$id.[0-9]*.snupkg")
@@ -24,11 +25,16 @@ for project in Protocol Client Recipes Server DataProtection; do
     [ -f "$symbols" ] || { complain "$id has no symbol package"; continue; }
 
     /usr/bin/python3 - "$id" "$package" "$symbols" <<'PYTHON' || complain "$id is incomplete"
-import sys, zipfile
+import re, sys, zipfile
 name, package, symbols = sys.argv[1:]
 files = zipfile.ZipFile(package).namelist()
 spec = zipfile.ZipFile(package).read(f"{name}.nuspec").decode("utf-8")
-problems = [f"{file} is missing" for file in ("README.md", f"lib/net10.0/{name}.dll", f"lib/net10.0/{name}.xml") if file not in files]
+folder = "tools/net10.0/any" if name == "Coordination.Cli" else "lib/net10.0"
+problems = [f"{file} is missing" for file in (f"{folder}/{name}.dll", f"{folder}/{name}.xml") if file not in files]
+readme = zipfile.ZipFile(package).read("README.md").decode("utf-8")
+if not readme.startswith(f"# {name}\n"):
+    problems.append("the README is not the package's own")
+problems += [f"the README's link {link} works only in the repository" for link in re.findall(r"\]\((?!https://)([^)]*)\)", readme)]
 problems += [f"the manifest lacks {text}" for text in (
     f"<id>{name}</id>", '<license type="expression">Apache-2.0</license>', "<readme>README.md</readme>", "<description>") if text not in spec]
 analyzers = [file for file in files if file.startswith("analyzers/")]
@@ -36,7 +42,7 @@ if analyzers != (["analyzers/dotnet/cs/Coordination.Analyzers.dll"] if name == "
     problems.append(f"the analyzers are {analyzers}")
 if 'id="Coordination.Analyzers"' in spec:
     problems.append("the manifest asks for the analyzers as a package of their own")
-if f"lib/net10.0/{name}.pdb" not in zipfile.ZipFile(symbols).namelist():
+if f"{folder}/{name}.pdb" not in zipfile.ZipFile(symbols).namelist():
     problems.append("the symbols are missing")
 for problem in problems:
     print(f"{name}: {problem}", file=sys.stderr)
@@ -52,7 +58,9 @@ for path in glob.glob(os.path.join(sys.argv[1], "*.nupkg")):
     package = zipfile.ZipFile(path)
     spec = next(file for file in package.namelist() if file.endswith(".nuspec"))
     name = spec[:-len(".nuspec")]
-    packages[name] = package.read(spec).decode("utf-8"), package.read(f"lib/net10.0/{name}.dll")
+    # The tool contains its dependencies, so their versions cannot be mixed.
+    if name != "Coordination.Cli":
+        packages[name] = package.read(spec).decode("utf-8"), package.read(f"lib/net10.0/{name}.dll")
 
 def lets_in(assembly, friend):
     """Whether InternalsVisibleTo names the friend: the attribute's value is 01 00, the name with its length before it, and 00 00."""
@@ -73,5 +81,23 @@ for name, (_, assembly) in packages.items():
             problems += 1
 sys.exit(1 if problems else 0)
 PYTHON
+
+cd "$output"
+export COORDINATION_CONFIG_DIR=$output/settings
+dotnet tool install Coordination.Cli --tool-path tools --source "$output" >/dev/null
+mkfifo events
+tools/coordination serve --port 0 --json >events &
+server=$!
+exec 3<events
+address=$(timeout 60 sed -n '/"kind":"listening"/{s/.*"connectionString":"\([^"]*\)".*/\1/p;q}' <&3)
+tools/coordination create /greeting hello --server "$address" >/dev/null
+if [ "$(tools/coordination get /greeting --server "$address")" = hello ]; then
+    echo "package: the installed tool serves on $address"
+else
+    complain "the installed tool does not return what it stored"
+fi
+kill "$server"
+wait "$server" || complain "the installed tool's server did not stop gracefully"
+server=
 
 [ "$failures" -eq 0 ]

@@ -7,6 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
 
 eng/install-peers.sh
+eng/install-helm.sh
 eng/build-release.sh
 dotnet build tests/Slow/Slow.sln
 
@@ -21,9 +22,12 @@ run() {
 }
 
 # Exit code 8 means that the filter left a project without tests.
-run --solution tests/Slow/Slow.sln --filter-not-trait Category=Safety --filter-not-namespace Coordination.Browser.Tests --ignore-exit-code 8
+run --solution tests/Slow/Slow.sln --filter-not-trait Category=Safety --ignore-exit-code 8 \
+    --filter-not-namespace Coordination.Browser.Tests Coordination.Aspire.Tests
 # The browser tests run alone. They keep Chromium and up to seven applications busy, whose sessions last 6 s, which takes two cores.
 run --project tests/Slow/Browser
+# So do the Aspire tests, which start an orchestrator and five services.
+run --project tests/Slow/Aspire.Tests
 # The same program must also work as "dotnet run" starts it.
 COORDINATION_SERVER='' run --project tests/Slow/Server.Slow.Tests --filter-class '*.ProgramTests'
 # The safety checks compare instants in real time and forgive nothing, so they run alone.

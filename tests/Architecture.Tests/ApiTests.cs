@@ -10,7 +10,11 @@ public sealed class ApiTests
 {
     private const string UpdateVariable = "UPDATE_API";
 
-    public static TheoryData<string> Packages => ["Protocol", "Client", "Recipes", "Server", "DataProtection"];
+    public static TheoryData<string> Packages =>
+    [
+        "Protocol", "Client", "Recipes", "Server", "DataProtection", "Dashboard", "ServiceDiscovery", "Aspire.Hosting", "DistributedLock",
+        "Orleans",
+    ];
 
     /// <summary>A change of the public API shows up as a change of a file under docs/api, which a reviewer sees.</summary>
     [Theory]

@@ -1,0 +1,53 @@
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests;
+
+/// <summary>The tool, packed into a local feed and installed with <c>dotnet tool install</c> in a folder outside the checkout.</summary>
+internal sealed class InstalledTool : IAsyncDisposable
+{
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+
+    private readonly TempDirectory _directory = new();
+    private readonly List<RunningProcess> _started = [];
+
+    public InstalledTool() => Variables["COORDINATION_CONFIG_DIR"] = PathOf("settings");
+
+    public Dictionary<string, string?> Variables { get; } = [];
+
+    private string Program => PathOf("tools/coordination");
+
+    private ProcessOptions Options => new() { WorkingDirectory = _directory.Path, Environment = Variables, Timeout = Limit };
+
+    public string PathOf(string name) => _directory.Combine(name);
+
+    public async Task InstallAsync()
+    {
+        var output = new DirectoryInfo(AppContext.BaseDirectory);
+        string project = Path.GetFullPath("../../../../../../src/Cli", output.FullName);
+        await ProcessRunner.CheckAsync(
+            "dotnet",
+            ["pack", project, "--no-build", "--configuration", output.Parent!.Name, "--output", PathOf("feed"), "--disable-build-servers"],
+            Options);
+        await ProcessRunner.CheckAsync(
+            "dotnet", ["tool", "install", "Coordination.Cli", "--tool-path", PathOf("tools"), "--source", PathOf("feed")], Options);
+    }
+
+    public Task<ProcessResult> RunAsync(params string[] arguments) => ProcessRunner.RunAsync(Program, arguments, Options);
+
+    /// <summary>Runs a command that must succeed, and returns its output.</summary>
+    public Task<string> SucceedAsync(params string[] arguments) => ProcessRunner.CheckAsync(Program, arguments, Options);
+
+    /// <summary>Starts a command that runs until it ends or the tool is disposed.</summary>
+    public RunningProcess Start(params string[] arguments)
+    {
+        _started.Add(RunningProcess.Start(Program, arguments, Options));
+        return _started[^1];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (RunningProcess process in _started)
+            await process.DisposeAsync();
+        _directory.Dispose();
+    }
+}
