@@ -80,7 +80,7 @@ public sealed class InstalledToolTests
             "lock", "migrations", "--session-timeout", "40s", "--",
             "sh", "-c", $"echo start {name} >> order; echo $COORDINATION_FENCING_TOKEN; cat; echo end {name} >> order");
         RunningProcess first = Start("first");
-        long firstToken = long.Parse(await first.WaitForLineAsync(static _ => true, InstalledTool.Limit, Cancellation));
+        long firstToken = long.Parse(await first.WaitForLineAsync(static line => line.Length > 0, InstalledTool.Limit, Cancellation));
         RunningProcess second = Start("second");
         second.CloseInput();
         await Eventually.HoldsAsync(
