@@ -108,6 +108,8 @@ clients() {
     tests "exclusion, pauses, deadlines" Proof --filter-not-class '*.GarbageTests' --filter-not-class '*.StormTests' --filter-not-class '*.DescriptorTests'
     bench client --runs 5 --markdown
     bench changes --runs 5 --markdown
+    bench locks --runs 5 --markdown
+    bench backup --markdown
 }
 
 [ $# -gt 0 ] || set -- standalone ensemble clients
