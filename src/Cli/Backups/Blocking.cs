@@ -17,7 +17,8 @@ internal static class Blocking
         }
         catch (BackupException e)
         {
-            throw new CliException(e.Failure == BackupFailure.InvalidSnapshot ? ExitCodes.DataRefused : ExitCodes.Usage, $"{e.Message} Nothing was changed.", e);
+            int code = e.Failure == BackupFailure.InvalidSnapshot ? ExitCodes.DataRefused : ExitCodes.Usage;
+            throw new CliException(code, $"{e.Message} Nothing was changed.", e);
         }
     }
 }

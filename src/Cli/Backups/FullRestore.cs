@@ -58,7 +58,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         RequireFreeTargets();
         RecoveredState state = (await source.LoadAsync(call, default, cancellationToken)).State;
         if (!RestoredState.IsFresh(state))
-            throw CliException.Usage($"--join needs the snapshot file that 'coordination restore' wrote for the first member, and {source.Path} is not one.");
+            throw CliException.Usage($"--join needs the snapshot file that a restore wrote for the first member, and {source.Path} is not one.");
         if (targets.FirstOrDefault(target => RestoreTarget.HighestEpoch(Disk, target) > state.LastZxid.Epoch) is { } newer)
         {
             throw new CliException(

@@ -47,7 +47,8 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             catch (CoordinationException e)
             {
                 string advice = e.Code == ErrorCode.NoAuth ? " Znodes get their past ACLs, so you may need the superuser." : "";
-                throw new CliException(CliException.CodeOf(e), $"{e.Message}{advice} The subtree may be incomplete. Run the command again to finish it.", e);
+                throw new CliException(
+                    CliException.CodeOf(e), $"{e.Message}{advice} The subtree may be incomplete. Run the command again to finish it.", e);
             }
         }
     }

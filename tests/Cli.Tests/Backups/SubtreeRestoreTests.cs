@@ -76,8 +76,8 @@ public sealed class SubtreeRestoreTests
         await using TestTool tool = await TestTool.StartAsync();
         await CreateAsync(tool, "/shop", "/shop/app", "/shop/app/key");
 
-        await tool.SucceedAsync(
-            "restore", Path.Combine(tool.Server.DataDirectory, "version-2"), "--subtree", "/app", "--into", "/copy", "-s", $"{tool.Server.ConnectionString}/shop");
+        string source = Path.Combine(tool.Server.DataDirectory, "version-2");
+        await tool.SucceedAsync("restore", source, "--subtree", "/app", "--into", "/copy", "-s", $"{tool.Server.ConnectionString}/shop");
 
         Assert.Equal([1], (await tool.Client.TryGetAsync("/shop/copy/key", Stop))!.Data.ToArray());
     }

@@ -38,7 +38,8 @@ public sealed class RetainedHistoryTests
         history.Write(2).Engine.Purge();
 
         foreach (Func<int> load in (Func<int>[])[
-            () => history.CountAt(14), () => history.CountAt(28), () => history.CountAfter(-1), () => history.CountAfter(14.9), () => history.CountAfter(27.1)])
+            () => history.CountAt(14), () => history.CountAt(28),
+            () => history.CountAfter(-1), () => history.CountAfter(14.9), () => history.CountAfter(27.1)])
         {
             AssertRefused(load, "from 0xf (2026-03-01T12:00:15.000Z) to 0x1b (2026-03-01T12:00:27.000Z)");
         }

@@ -179,7 +179,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         foreach (EmbeddedMember member in _ensemble.Members)
         {
             await _ensemble.WaitForMemberAsync(member.Id, Stop);
-            Exception? refusal = await Record.ExceptionAsync(async () => (await RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), 60_000)).Dispose());
+            Exception? refusal = await Record.ExceptionAsync(
+                async () => (await RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), 60_000)).Dispose());
             Assert.True(refusal is IOException or SocketException, $"Member {member.Id} did not refuse a session: {refusal}");
         }
     }
@@ -195,7 +196,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     private static async Task AfterMoreWritesAsync(CoordinationClient client)
     {
         int target = (await client.TryGetAsync("/load", Stop))!.Stat.Version + 600;
-        await Eventually.HoldsAsync(async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Patience, static () => "the load stalled", Stop);
+        await Eventually.HoldsAsync(
+            async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Patience, static () => "the load stalled", Stop);
     }
 
     /// <returns>The zxid of the write, which is what a lock would use as its token.</returns>
