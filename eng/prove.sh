@@ -66,7 +66,7 @@ done
 
 standalone() {
     # The kill rounds mostly wait, so other tests run beside them.
-    COORDINATION_SERVER=$server tests "kills" Compatibility --filter-class '*.KillTests' &
+    COORDINATION_SERVER_PROGRAM=$server tests "kills" Compatibility --filter-class '*.KillTests' &
     local kills=$!
     tests "protocol" Protocol
     tests "fuzzing" Fuzz --filter-not-namespace '*.Sockets'
@@ -91,7 +91,7 @@ ensemble() {
     tests "simulator seeds and scenarios" Server.Slow --filter-namespace '*.Simulator'
     tests "planted defects" Planted
     tests "what applications notice" Recipes --filter-class '*.FailoverTests'
-    COORDINATION_SERVER=$server tests "kills, restarts, migration, servers beside Apache's" Compatibility --filter-namespace '*.Ensembles'
+    COORDINATION_SERVER_PROGRAM=$server tests "kills, restarts, migration, servers beside Apache's" Compatibility --filter-namespace '*.Ensembles'
     # The tests always use the same seeds. This run draws new ones.
     step "simulator, fresh seeds" dotnet run --configuration Release --no-build --project tests/Simulation -- \
         --minutes 5 --demand hours=60,commits=3000000,leaders=8000,marks=5

@@ -14,7 +14,7 @@ dotnet build tests/Slow/Slow.sln
 # The tests start hundreds of servers. They use the Native AOT build, which is what operators install and starts much faster.
 runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
 Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
-export COORDINATION_SERVER=$PWD/artifacts/server/Coordination.Server
+export COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
 
 status=0
 run() {
@@ -29,7 +29,7 @@ run --project tests/Slow/Browser
 # So do the Aspire tests, which start an orchestrator and five services.
 run --project tests/Slow/Aspire.Tests
 # The same program must also work as "dotnet run" starts it.
-COORDINATION_SERVER='' run --project tests/Slow/Server.Slow.Tests --filter-class '*.ProgramTests'
+COORDINATION_SERVER_PROGRAM='' run --project tests/Slow/Server.Slow.Tests --filter-class '*.ProgramTests'
 # The safety checks compare instants in real time and forgive nothing, so they run alone.
 run --solution tests/Slow/Slow.sln --filter-trait Category=Safety --max-parallel-test-modules 1 --ignore-exit-code 8
 exit "$status"

@@ -5,10 +5,10 @@ public static class ServerProgram
 {
     /// <summary>
     /// The program and its first arguments: what was built beside the tests, or the published program that the variable
-    /// <c>COORDINATION_SERVER</c> names, so that the same tests show that native code behaves alike.
+    /// <c>COORDINATION_SERVER_PROGRAM</c> names, so that the same tests show that native code behaves alike.
     /// </summary>
     public static IReadOnlyList<string> Command { get; } =
-        Environment.GetEnvironmentVariable("COORDINATION_SERVER") is { Length: > 0 } published
+        Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") is { Length: > 0 } published
             ? [published]
             : [Host(), Path.Combine(AppContext.BaseDirectory, "Coordination.Server.dll")];
 
