@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.ServiceDiscovery.Tests;
@@ -110,7 +111,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(static (context, kestrel) => kestrel.Configure(context.Configuration.GetSection("Kestrel")));
         builder.Logging.ClearProviders();
-        builder.Services.AddRoutingCore();
+        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Limit * 3);
         configure(builder);
         WebApplication application = builder.Build();
         _applications.Add(application);

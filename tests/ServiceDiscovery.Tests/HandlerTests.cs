@@ -24,6 +24,7 @@ public sealed class HandlerTests
             if (!defaultsFirst)
                 AddServiceDefaults(builder.Services);
         });
+        await fixture.ClientOf(caller).ConnectAsync(Cancellation);
 
         Assert.Equal("a", await GetAsync(caller, "https+http://stock/name", "stock"));
         Assert.Equal("a", await GetAsync(caller, "http://stock/name", "stock"));

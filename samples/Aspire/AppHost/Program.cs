@@ -2,12 +2,9 @@ IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(ar
 IResourceBuilder<CoordinationResource> zk = builder.AddCoordination("zk");
 
 // The services reference only zk. They find each other through their registrations, not through addresses from the AppHost.
-IResourceBuilder<ProjectResource> stock = AddService<Projects.Stock>("stock").WithHttpHealthCheck("/health").WithReplicas(2);
-
-IResourceBuilder<ProjectResource> orders = AddService<Projects.Orders>("orders").WithHttpEndpoint().WithHttpHealthCheck("/health")
-    .WithReplicas(2);
-
-AddService<Projects.Gateway>("gateway").WithHttpEndpoint(port: 5210).WithHttpHealthCheck("/health").WaitFor(stock).WaitFor(orders);
+AddService<Projects.Stock>("stock").WithHttpHealthCheck("/health").WithReplicas(2);
+AddService<Projects.Orders>("orders").WithHttpEndpoint().WithHttpHealthCheck("/health").WithReplicas(2);
+AddService<Projects.Gateway>("gateway").WithHttpEndpoint(port: 5210).WithHttpHealthCheck("/health");
 
 await builder.Build().RunAsync();
 

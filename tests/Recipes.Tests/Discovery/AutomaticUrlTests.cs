@@ -55,7 +55,10 @@ public sealed class AutomaticUrlTests : IDisposable
         web.Features.Returns(features);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddProvider(_log);
-        builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString).AddServiceRegistration("orders");
+
+        // An instance without a port stops without draining.
+        builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString)
+            .AddServiceRegistration("orders", options => options.DrainDelay = port is null ? TimeSpan.FromHours(1) : TimeSpan.Zero);
         using IHost app = builder.Build();
 
         await app.StartAsync();
