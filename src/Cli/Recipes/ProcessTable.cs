@@ -61,8 +61,8 @@ internal static class ProcessTable
             .. from line in ps.StandardOutput.ReadToEnd().Split('\n')
                let fields = line.Split(' ', 4, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                where fields.Length == 4
-               select new ProcessEntry(
-                   int.Parse(fields[0], CultureInfo.InvariantCulture), int.Parse(fields[1], CultureInfo.InvariantCulture), fields[3], fields[2][0] == 'Z'),
+               let id = int.Parse(fields[0], CultureInfo.InvariantCulture)
+               select new ProcessEntry(id, int.Parse(fields[1], CultureInfo.InvariantCulture), fields[3], fields[2][0] == 'Z'),
         ];
     }
 }

@@ -6,8 +6,17 @@ namespace Coordination.Cli.Settings;
 internal sealed class ConfigImportCommand : ConfigCommand
 {
     private readonly Argument<string> _file = new("file") { Description = "A file such as appsettings.json, or - for standard input." };
-    private readonly Option<bool> _prune = new("--prune") { Description = "Also remove the keys that are not in the file.", Arity = ArgumentArity.Zero };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "List the changes without applying them.", Arity = ArgumentArity.Zero };
+    private readonly Option<bool> _prune = new("--prune")
+    {
+        Description = "Also remove the keys that are not in the file.",
+        Arity = ArgumentArity.Zero,
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run")
+    {
+        Description = "List the changes without applying them.",
+        Arity = ArgumentArity.Zero,
+    };
 
     public ConfigImportCommand()
         : base(

@@ -53,7 +53,8 @@ internal sealed class ConfigWatchCommand : ConfigCommand
     }
 
     /// <returns>No snapshot if the read must be repeated.</returns>
-    private static async Task<(ConfigurationSnapshot? Snapshot, string? Problem)> TryReadAsync(SettingStore store, CancellationToken cancellationToken)
+    private static async Task<(ConfigurationSnapshot? Snapshot, string? Problem)> TryReadAsync(
+        SettingStore store, CancellationToken cancellationToken)
     {
         try
         {

@@ -24,8 +24,8 @@ internal sealed record KeyChange(KeyChangeKind Change, string Key, string? OldVa
                 changes.Add(new(KeyChangeKind.Changed, key, old, value));
         }
 
-        changes.AddRange(
-            before.Where(pair => !after.ContainsKey(pair.Key)).Select(static pair => new KeyChange(KeyChangeKind.Removed, pair.Key, pair.Value, null)));
+        changes.AddRange(before.Where(pair => !after.ContainsKey(pair.Key))
+            .Select(static pair => new KeyChange(KeyChangeKind.Removed, pair.Key, pair.Value, null)));
         return [.. changes.OrderBy(static change => change.Key, ConfigurationKeyComparer.Instance)];
     }
 

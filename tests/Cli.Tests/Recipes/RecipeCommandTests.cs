@@ -21,12 +21,14 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     public async Task Locks_shows_the_holder_and_a_waiting_lock_command_that_leaves_when_interrupted()
     {
         const string Name = "jobs/100% 😀";
-        await using IDistributedLockHandle held = await _tool.Client.CreateLockProvider(new() { Identity = "\u001b[31m[red]" }).CreateLock(Name).AcquireAsync();
+        await using IDistributedLockHandle held =
+            await _tool.Client.CreateLockProvider(new() { Identity = "\u001b[31m[red]" }).CreateLock(Name).AcquireAsync();
         RunningCommand waiter = _tool.Start("lock", Name, "--identity", "second", "--", Program);
         await UntilAsync(async () => (await _tool.SucceedAsync("locks")).Lines.Length == 3);
 
         JsonElement found = (await _tool.SucceedAsync("locks", "--json")).Json.EnumerateArray().Single();
-        Assert.Equal(held.FencingToken.ToString(CultureInfo.InvariantCulture), found.GetProperty("holders")[0].GetProperty("fencingToken").GetString());
+        Assert.Equal(
+            held.FencingToken.ToString(CultureInfo.InvariantCulture), found.GetProperty("holders")[0].GetProperty("fencingToken").GetString());
         Assert.Equal("second", found.GetProperty("waiters")[0].GetProperty("identity").GetString());
         Assert.Contains(@"holder  \x1b[31m[red]", (await _tool.SucceedAsync("locks", "/locks")).Lines[1], StringComparison.Ordinal);
 

@@ -49,7 +49,8 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         _tool.WithInput(AwkwardFile);
         Assert.Empty((await ConfigAsync(["diff", "-", .. options])).Output);
 
-        foreach ((string key, string? value) in new[] { ("PRICES:vat", "21"), ("routes:/API/v1", "x"), ("Both", null), ("Null", "set"), ("Hosts", "") })
+        (string, string?)[] edits = [("PRICES:vat", "21"), ("routes:/API/v1", "x"), ("Both", null), ("Null", "set"), ("Hosts", "")];
+        foreach ((string key, string? value) in edits)
         {
             await ConfigAsync(["set", key, value ?? "--null", .. options]);
             expected[key] = value;
@@ -158,7 +159,8 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     {
         var encoding = Encoding.GetEncoding(name);
         byte[] mark = hasMark ? encoding.GetPreamble() : [];
-        await File.WriteAllBytesAsync(_tool.Directory.Combine("a b.json"), [.. mark, .. encoding.GetBytes("{\r\n \"Größe\": \"é\", // c\r\n}\r\n")]);
+        await File.WriteAllBytesAsync(
+            _tool.Directory.Combine("a b.json"), [.. mark, .. encoding.GetBytes("{\r\n \"Größe\": \"é\", // c\r\n}\r\n")]);
 
         await ConfigAsync("import", "a b.json");
 
@@ -259,7 +261,10 @@ public sealed class ConfigCommandTests : IAsyncLifetime
 
     /// <summary>Lists every key and section. A key with a null value is listed, and a missing key is not.</summary>
     private static string[] Dump(IConfiguration configuration) =>
-        [.. configuration.AsEnumerable().Select(static pair => $"{pair.Key.ToUpperInvariant()}={pair.Value ?? "(null)"}").Order(StringComparer.Ordinal)];
+    [
+        .. configuration.AsEnumerable().Select(static pair => $"{pair.Key.ToUpperInvariant()}={pair.Value ?? "(null)"}")
+            .Order(StringComparer.Ordinal),
+    ];
 
     private Task<CommandResult> ConfigAsync(params string[] arguments) => _tool.SucceedAsync(["config", .. arguments]);
 

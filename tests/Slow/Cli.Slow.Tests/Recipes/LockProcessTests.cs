@@ -130,7 +130,10 @@ public sealed class LockProcessTests : IAsyncLifetime
         LinuxOnly.Require();
         return RunningProcess.Start(
             "dotnet",
-            [Tool, "lock", "job", "--server", server ?? _server.ConnectionString, "--connect-timeout", "60s", "--", "sh", "-c", script, "sh", .. arguments ?? []],
+            [
+                Tool, "lock", "job", "--server", server ?? _server.ConnectionString, "--connect-timeout", "60s",
+                "--", "sh", "-c", script, "sh", .. arguments ?? [],
+            ],
             new() { WorkingDirectory = _directory.Path, Environment = new Dictionary<string, string?> { ["HOME"] = _directory.Path } });
     }
 }
