@@ -54,8 +54,9 @@ internal static class ProcessTable
 
     private static List<ProcessEntry> ReadPs()
     {
-        using Process ps = Process.Start(
-            new ProcessStartInfo("/bin/ps", ["-A", "-o", "pid=", "-o", "ppid=", "-o", "stat=", "-o", "lstart="]) { RedirectStandardOutput = true })!;
+        string[] arguments = ["-A", "-o", "pid=", "-o", "ppid=", "-o", "stat=", "-o", "lstart="];
+        var start = new ProcessStartInfo("/bin/ps", arguments) { RedirectStandardOutput = true, UseShellExecute = false };
+        using Process ps = Process.Start(start)!;
         return
         [
             .. from line in ps.StandardOutput.ReadToEnd().Split('\n')

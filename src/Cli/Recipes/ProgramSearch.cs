@@ -24,7 +24,7 @@ internal static class ProgramSearch
                 .Select(path => Path.GetFullPath(path, terminal.WorkingDirectory))
                 .Where(File.Exists),
         ];
-        if (Array.Find(files, static file => OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != 0) is { } program)
+        if (Array.Find(files, IsExecutable) is { } program)
             return program;
         if (files is [var first, ..])
             throw new CliException(CannotRun, $"Cannot run {first} because it is not executable. Run 'chmod +x' on it.");
@@ -37,4 +37,7 @@ internal static class ProgramSearch
         string shown = hasFolder || !name.Contains(' ') ? name : name.Split(' ')[0] + " ...";
         throw new CliException(NotFound, $"The command '{shown}' was not found{(hasFolder ? "" : " on the PATH")}.{advice}");
     }
+
+    private static bool IsExecutable(string file) =>
+        OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != UnixFileMode.None;
 }

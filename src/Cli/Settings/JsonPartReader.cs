@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 
@@ -6,6 +7,8 @@ namespace Coordination.Cli.Settings;
 /// <summary>Splits a document into parts. The configuration provider has already accepted the text, so it is not validated again.</summary>
 internal sealed class JsonPartReader(string text)
 {
+    private static readonly SearchValues<char> LiteralEnds = SearchValues.Create(",]}/ \t\r\n");
+
     private int _at;
 
     public (string Before, JsonPart Root, string After) Read()
@@ -24,7 +27,7 @@ internal sealed class JsonPartReader(string text)
         else if (text[_at] == '"')
             SkipString();
         else
-            _at += text.AsSpan(_at).IndexOfAny(",]}/ \t\r\n");
+            _at += text.AsSpan(_at).IndexOfAny(LiteralEnds);
 
         if (part.Members.Count == 0)
             part.Literal = text[start.._at];
