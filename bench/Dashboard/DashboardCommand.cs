@@ -98,8 +98,8 @@ internal static class DashboardCommand
                     complete ??= elapsed.Elapsed.TotalMilliseconds;
             }
 
-            // The browser polls at this rate during a scan. Afterwards, the pause lets the cached view expire.
-            await Task.Delay(complete is null ? 100 : 220);
+            // The browser polls at this rate during a scan.
+            await Task.Delay(100);
         }
 
         double mebibytes = Math.Max(0, GC.GetTotalMemory(forceFullCollection: true) - before) / (1024.0 * 1024);

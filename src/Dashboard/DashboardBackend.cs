@@ -54,7 +54,7 @@ internal sealed class DashboardBackend
             throw new RefusalException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
         // Each status probe opens a connection to every server.
-        var reuseFor = TimeSpan.FromMilliseconds(request.View == "ensemble" ? 800 : 200);
+        var reuseFor = TimeSpan.FromMilliseconds(request.View == "ensemble" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }
 

@@ -34,11 +34,8 @@ internal sealed class UiCommand : CliCommand
     };
 
     public UiCommand()
-        : base("ui", "Serve the dashboard on this machine.", "coordination ui", "coordination ui --port 9000 --allow-writes")
-    {
-        foreach (Option option in (Option[])[_port, _allowWrites, _configuration, _services, _elections])
-            Add(option);
-    }
+        : base("ui", "Serve the dashboard on this machine.", "coordination ui", "coordination ui --port 9000 --allow-writes") =>
+        AddAll(_port, _allowWrites, _configuration, _services, _elections);
 
     public override string Remarks =>
         "The dashboard runs until you press Ctrl+C. Every user of this machine can open it, and it uses your credentials.";

@@ -32,7 +32,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         view["acl"] = await ReadAclAsync(path, cancellationToken);
 
         ChildList list = stat.NumChildren < LargeFamily ? new(reader, path) : _largeLists.GetOrAdd(path, _ => new(reader, path));
-        string[]? names = await list.GetAsync(stat, work.Stopping).WaitAsync(cancellationToken);
+        IReadOnlyList<string>? names = await list.GetAsync(stat, work.Stopping).WaitAsync(cancellationToken);
         if (names is null)
         {
             view["childrenProblem"] = reader.CanList(path, stat.NumChildren)
@@ -40,7 +40,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
                 : "The list of children may exceed the client's MaxReplySize, so the dashboard does not read it.";
         }
 
-        ListPage<string> page = request.PageOf(request.Filter.Length == 0 ? names ?? [] : Array.FindAll(names ?? [], request.Matches));
+        ListPage<string> page = request.PageOf(names is null ? [] : request.Filter.Length == 0 ? names : [.. names.Where(request.Matches)]);
         view["children"] = page.ToJson((await reader.StatAsync(TreeWalk.Children(path, page.Items), cancellationToken)).Select(DescribeChild));
         return view;
     }
@@ -107,15 +107,15 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         }
     }
 
-    /// <summary>The sorted names of a znode's children. A list that keeps changing is read for at most a tenth of the time.</summary>
+    /// <summary>The names of a znode's children, which the client sorts. A list that keeps changing is read for at most a tenth of the time.</summary>
     private sealed class ChildList(ZnodeReader reader, ZnodePath path)
     {
         private readonly Lock _gate = new();
-        private Task<string[]?>? _names;
+        private Task<IReadOnlyList<string>?>? _names;
         private (long Pzxid, int AclVersion) _version;
         private long _reuseUntil;
 
-        public Task<string[]?> GetAsync(ZnodeStat stat, CancellationToken cancellationToken)
+        public Task<IReadOnlyList<string>?> GetAsync(ZnodeStat stat, CancellationToken cancellationToken)
         {
             lock (_gate)
             {
@@ -126,16 +126,10 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
             }
         }
 
-        private async Task<string[]?> ReadAsync(int children, CancellationToken cancellationToken)
+        private async Task<IReadOnlyList<string>?> ReadAsync(int children, CancellationToken cancellationToken)
         {
             long start = Stopwatch.GetTimestamp();
-            if (await reader.ListAsync(path, children, cancellationToken) is not { } listed)
-                return null;
-
-            // Sorting a large list must not occupy the thread that completes the application's calls.
-            await Task.Yield();
-            string[] names = [.. listed];
-            names.AsSpan().Sort(static (a, b) => string.CompareOrdinal(a, b));
+            IReadOnlyList<string>? names = await reader.ListAsync(path, children, cancellationToken);
             Volatile.Write(ref _reuseUntil, start + ((Stopwatch.GetTimestamp() - start) * 10));
             return names;
         }

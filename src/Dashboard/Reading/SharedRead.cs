@@ -17,7 +17,7 @@ internal sealed record ReadResult(byte[]? Json, string? Error)
 internal sealed class SharedRead(
     BackgroundWork work, Func<CancellationToken, Task<JsonObject?>> read, TimeSpan reuseFor, CancellationToken idle)
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(120);
 
     private readonly Lock _gate = new();
     private Task _reading = Task.CompletedTask;
