@@ -98,8 +98,8 @@ internal static class DashboardCommand
                     complete ??= elapsed.Elapsed.TotalMilliseconds;
             }
 
-            // The browser polls at this rate during a scan.
-            await Task.Delay(100);
+            // The browser polls at this rate during a scan. The host intercepts Ctrl+C, so its token must end the loop.
+            await Task.Delay(100, app.Lifetime.ApplicationStopping);
         }
 
         double mebibytes = Math.Max(0, GC.GetTotalMemory(forceFullCollection: true) - before) / (1024.0 * 1024);
