@@ -71,11 +71,13 @@ internal sealed class CommandTree
         string name = Help.FullName(command);
         string? problem = UnknownOption(parsed) is { } option
             ? $"Unknown option {option}. Put '--' before a value that starts with '-'."
-            : command is not CliCommand && parsed.UnmatchedTokens is [var first, ..] ? $"Unknown command '{first}'."
+            : command is not CliCommand && parsed.UnmatchedTokens is [var first, ..] ? $"Unknown command '{first}'.{Suggestion(command, first)}"
             : parsed.Errors.Count > 0 ? string.Join(' ', parsed.Errors.Select(static error => error.Message).Distinct())
             : null;
         if (parsed.UnmatchedTokens.Count > 0 && command is CliCommand && UnknownOption(parsed) is null)
             problem = "There are too many arguments. Quote a path or value that contains spaces.";
+        if (HasApacheFlagS(parsed))
+            problem = "-s means --server, and needs a host. For the -s of Apache's shell, use 'create --sequential' or 'stat'.";
         if (problem is not null || command is not CliCommand found)
             throw CliException.Usage($"{problem ?? "A command is required."} Run '{name} --help' for usage.");
 
@@ -91,6 +93,26 @@ internal sealed class CommandTree
 
     private static Option<bool> Flag(string name, string description, bool recursive) =>
         new(name) { Description = description, Recursive = recursive, Arity = ArgumentArity.Zero };
+
+    private static bool HasApacheFlagS(ParseResult parsed) =>
+        parsed.Tokens.SkipWhile(static token => token is not { Type: TokenType.Option, Value: "-s" }).Take(2).ToArray()
+            is [_] or [_, { Value: ['/' or '-', ..] }];
+
+    // Users bring the command names of Apache's shell and of other tools.
+    private static string Suggestion(Command group, string name) => (group.Name, name.ToUpperInvariant()) switch
+    {
+        ("coordination" or "config" or "context", "DELETE" or "DEL" or "REMOVE") => "rm",
+        ("coordination", "DELETEALL" or "RMR") => "rm --recursive",
+        ("coordination", "GETACL") => "acl",
+        ("coordination", "SETACL") => "acl set",
+        ("coordination", "ADDWATCH") => "watch",
+        ("coordination", "RECONFIG") => "members",
+        ("coordination", "LIST" or "LS2") => "ls",
+        ("coordination", "PUT") => "set --create",
+        ("coordination", "MKDIR") => "create",
+        ("coordination", "CAT") or ("config", "LIST" or "LS" or "SHOW") => "get",
+        _ => null,
+    } is { } known ? $" Use '{Help.FullName(group)} {known}'." : "";
 
     // Splits -ry into -r and -y if every letter is a flag of the command.
     private static string[] Unbundle(string argument, Command command) =>

@@ -62,6 +62,21 @@ public sealed class CommandTreeTests
     }
 
     [Theory]
+    [InlineData("deleteall /a", "'coordination rm --recursive'")]
+    [InlineData("getAcl /a", "'coordination acl'")]
+    [InlineData("config list", "'coordination config get'")]
+    [InlineData("create -s /a/job- 1", "--sequential")]
+    [InlineData("create -s -e /a/job-", "--sequential")]
+    [InlineData("get -s /a", "'stat'")]
+    [InlineData("ls /a -s", "'stat'")]
+    public async Task A_habit_from_another_tool_gets_the_equivalent_command(string line, string advice)
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+
+        (await tool.RunAsync(line.Split(' '))).Expect(ExitCodes.Usage, advice);
+    }
+
+    [Theory]
     [InlineData("500ms", 0.5)]
     [InlineData("90", 90.0)]
     [InlineData(" 1H 30m ", 5400.0)]

@@ -8,9 +8,11 @@ public sealed class ToolProcessTests
 {
     // Runs the shell on a pseudo-terminal. Each step waits for a text and then types.
     private const string Typist = """
-        import os, pty, sys
+        import os, pty, signal, sys
         pid, terminal = pty.fork()
         if pid == 0:
+            # A test run in the background passes on an ignored SIGINT, for which .NET installs no handler.
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
             os.execvp("dotnet", ["dotnet", sys.argv[1], "shell"])
         steps = [
             ("/> ", "cd /m\t\r"), ("/my app> ", "get g\t\r"), ("\\x1b[31mred", ""), ("app> ", "\x1b[A\r"), ("\\x1b[31mred", ""),
