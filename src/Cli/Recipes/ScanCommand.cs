@@ -49,11 +49,15 @@ internal abstract class ScanCommand : CliCommand
         else if (listing.Rows.Count > 0)
             call.Output.Table(listing.Headers, listing.Rows);
         else
-            call.Output.Note($"No {Subject} under {root}.");
+            call.Output.Note($"No {Subject} under {root}.{NameHint(call.Get(_path))}");
         return ExitCodes.Success;
     }
 
     protected abstract Listing List(RecipeReport report);
+
+    /// <summary>A user who passes a lock's name must not conclude that the lock is free.</summary>
+    private string NameHint(string? given) =>
+        given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
 
     protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows);
 }

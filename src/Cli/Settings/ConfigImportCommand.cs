@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Znodes;
 
 namespace Coordination.Cli.Settings;
 
@@ -28,6 +29,7 @@ internal sealed class ConfigImportCommand : ConfigCommand
         Add(_file);
         Add(_prune);
         Add(_dryRun);
+        AddYesOption();
     }
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
@@ -36,6 +38,16 @@ internal sealed class ConfigImportCommand : ConfigCommand
         SettingStore store = await OpenAsync(call, cancellationToken);
         SettingLayer layer = await store.ReadLayerAsync(cancellationToken);
         SettingPlan plan = layer.Import(file, call.Get(_prune));
+
+        // A forgotten --root makes the keys of every other application count as missing from the file.
+        string[] removed =
+            [.. plan.Changes.Where(static change => change.Change == KeyChangeKind.Removed).Select(static change => change.Key)];
+        if (call.Get(_prune) && !call.Get(_dryRun) && removed.Length > 0)
+        {
+            await call.ConfirmAsync(
+                $"Remove {Formats.Count(removed.Length, "key")} under {layer.Root} ({ZnodeOptions.Some(removed)})?", cancellationToken);
+        }
+
         await store.ApplyAsync(plan, call.Get(_dryRun), cancellationToken);
 
         KeyChange.Report(call.Output, plan.Changes);
@@ -43,8 +55,7 @@ internal sealed class ConfigImportCommand : ConfigCommand
             return ExitCodes.Success;
 
         string changed = $"{Formats.Count(plan.Changes.Count, "key")} under {layer.Root}";
-        int kept = layer.Keys.Values.Keys.Count(key => !file.Values.ContainsKey(key))
-            - plan.Changes.Count(static change => change.Change == KeyChangeKind.Removed);
+        int kept = layer.Keys.Values.Keys.Count(key => !file.Values.ContainsKey(key)) - removed.Length;
         call.Output.Note(
             (call.Get(_dryRun) ? $"Would change {changed}." : $"Changed {changed}.")
             + (kept > 0 ? $" Kept {Formats.Count(kept, "key")} that the file does not have. To remove such keys, pass --prune." : ""));

@@ -39,7 +39,7 @@ internal sealed class ConfigSetCommand : ConfigCommand
 
         if (file is not null)
         {
-            value = InputFile.Decode(await InputFile.ReadAsync(call.Terminal, file, MaxValueBytes, cancellationToken), file) switch
+            value = await call.ReadTextAsync(file, MaxValueBytes, cancellationToken) switch
             {
                 [.. var line, '\r', '\n'] => line,
                 [.. var line, '\n'] => line,
@@ -50,7 +50,21 @@ internal sealed class ConfigSetCommand : ConfigCommand
         SettingStore store = await OpenAsync(call, cancellationToken);
         if (key is ['/', ..])
             call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
-        KeyChange.Report(call.Output, (await store.UpdateAsync(layer => layer.Set(key, value), cancellationToken)).Changes);
+        SettingPlan plan = await store.UpdateAsync(layer => layer.Set(key, value), cancellationToken);
+        KeyChange.Report(call.Output, plan.Changes);
+        if (FindLookalike(plan.Layer.Keys.Values, key) is { } meant)
+            call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
         return ExitCodes.Success;
+    }
+
+    /// <summary>Environment variables, paths and Java properties separate sections with characters that are ordinary in a key.</summary>
+    private static string? FindLookalike(IReadOnlyDictionary<string, string?> stored, string key)
+    {
+        static string Normalize(string text) => text.Replace("__", ":", StringComparison.Ordinal).Replace('/', ':').Replace('.', ':');
+
+        string normalized = Normalize(key);
+        return stored.ContainsKey(key)
+            ? null
+            : stored.Keys.FirstOrDefault(other => string.Equals(Normalize(other), normalized, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -13,7 +13,7 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
     public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken)
     {
         string name = file == "-" ? "Standard input" : file;
-        string text = InputFile.Decode(await InputFile.ReadAsync(call.Terminal, file, MaxBytes, cancellationToken), name);
+        string text = await call.ReadTextAsync(file, MaxBytes, cancellationToken);
 
         // This parse locates syntax errors in the same words as for the other commands.
         InputFile.ParseJson(text, name).Dispose();

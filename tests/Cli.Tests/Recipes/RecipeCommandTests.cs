@@ -79,6 +79,22 @@ public sealed class RecipeCommandTests : IAsyncLifetime
         (await _tool.RunAsync("locks", "/closed")).Expect(ExitCodes.AccessDenied);
     }
 
+    [Fact]
+    public async Task Mutex_under_the_leaders_path_is_listed_as_an_election()
+    {
+        await using IDistributedLockHandle elected =
+            await _tool.Client.CreateLock("/leaders/forecast", new() { Identity = "python", Naming = ContenderNaming.Kazoo }).AcquireAsync();
+        await using IDistributedLockHandle other = await _tool.Client.CreateLock("/locks/job").AcquireAsync();
+
+        string row = Assert.Single((await _tool.SucceedAsync("leaders")).Lines.Skip(1));
+
+        Assert.StartsWith("/leaders/forecast  leader  python", row, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Name_instead_of_a_path_gets_a_hint() =>
+        (await _tool.RunAsync("locks", "job")).Expect(ExitCodes.Success, "try /locks/job");
+
     private static Task UntilAsync(Func<Task<bool>> condition) =>
         Eventually.HoldsAsync(condition, TimeSpan.FromMinutes(1), static () => "The znodes did not reach the expected state.");
 }

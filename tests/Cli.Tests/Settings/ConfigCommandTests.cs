@@ -97,9 +97,38 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         Assert.Equal(
             (await _tool.Client.ExistsAsync("/config/Hosts/0"))!.Value.Mzxid, (await _tool.Client.ExistsAsync("/config/New/Password"))!.Value.Czxid);
 
-        await ImportAsync(Next, "--prune");
+        await ImportAsync(Next, "--prune", "--yes");
         Assert.Equal(["Hosts:0=c", "New:Password=hunter2", "Same=1"], (await ConfigAsync("get")).Lines);
     }
+
+    [Fact]
+    public async Task Pruning_asks_before_it_removes_keys()
+    {
+        await ImportAsync("""{"Vat": 19}""", "--root", "/config/billing");
+
+        CommandResult result = await _tool.WithInput("""{"Vat": 21}""").RunAsync("config", "import", "-", "--prune");
+
+        result.Expect(ExitCodes.Declined, "Remove 1 key under /config (billing:Vat)");
+        Assert.Equal(["billing:Vat=19"], (await ConfigAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("Prices__Vat")]
+    [InlineData("prices.vat")]
+    [InlineData("Prices/Vat")]
+    public async Task New_key_that_differs_only_in_its_separators_gets_a_warning(string key)
+    {
+        await ConfigAsync("set", "Prices:Vat", "19");
+
+        (await ConfigAsync("set", key, "21")).Expect(ExitCodes.Success, "'Prices:Vat' is unchanged");
+        Assert.Empty((await ConfigAsync("set", "Prices:Vat", "7")).Error);
+    }
+
+    [Theory]
+    [InlineData("config import -")]
+    [InlineData("config set Key --file -")]
+    public async Task Shell_does_not_give_its_own_input_to_a_command(string line) =>
+        (await _tool.WithInput($"{line}\n").RunAsync("shell")).Expect(ExitCodes.Usage, "Name a file");
 
     [Theory]
     [InlineData("Same", "2")]
@@ -248,7 +277,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         RunningCommand watch = _tool.Start("config", "watch", "--json");
         await watch.WaitForAsync("added");
 
-        await ImportAsync("""{"A": 2, "C": 3}""", "--prune");
+        await ImportAsync("""{"A": 2, "C": 3}""", "--prune", "--yes");
         await watch.WaitForAsync("removed");
 
         string[] events = (await watch.InterruptAsync()).Lines;
