@@ -11,6 +11,12 @@ namespace Coordination.Cli.Backups;
 /// <param name="targets">The directories of the new members.</param>
 internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOnlyList<StorageOptions> targets)
 {
+    /// <summary>
+    /// How long the members of one restore can take to join. Later, its snapshot is a backup like any other: the ensemble has probably
+    /// issued tokens since, and an empty directory cannot show that.
+    /// </summary>
+    private const long JoinMilliseconds = 24 * 60 * 60 * 1000;
+
     /// <summary>Whether a target may already have data, which is then moved aside.</summary>
     public bool Overwrite { get; init; }
 
@@ -34,7 +40,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         if (ChecksOldEnsemble && source.Storage is { } old)
             OldEnsemble.RequireUnlocked(old);
         PastState past = await source.LoadAsync(call, point, cancellationToken);
-        if (source.Storage is null && RestoredState.IsFresh(past.State))
+        if (source.Storage is null && RestoredState.IsFresh(past.State) && IsRecent(past.State))
         {
             throw CliException.Usage(
                 $"{source.Path} was written by a restore. To give another member the same data, add --join. To restore again, use the original backup.");
@@ -59,7 +65,14 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         RecoveredState state = (await source.LoadAsync(call, default, cancellationToken)).State;
         if (!RestoredState.IsFresh(state))
             throw CliException.Usage($"--join needs the snapshot file that a restore wrote for the first member, and {source.Path} is not one.");
-        if (targets.FirstOrDefault(target => RestoreTarget.HighestEpoch(Disk, target) > state.LastZxid.Epoch) is { } newer)
+        if (!IsRecent(state))
+        {
+            throw CliException.Usage(
+                $"{source.Path} comes from a restore more than a day ago, so --join could repeat fencing tokens. To add a member to the "
+                + "running ensemble, start it without data. To rebuild the ensemble from this file, leave out --join on the first member.");
+        }
+
+        if (targets.FirstOrDefault(target => RestoreTarget.HasPassed(Disk, target, state.LastZxid)) is { } newer)
         {
             throw new CliException(
                 ExitCodes.Conflict,
@@ -67,6 +80,20 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         }
 
         Report("Copied the restored state", null, state, await InstallAsync(state, cancellationToken));
+    }
+
+    private static bool IsRecent(RecoveredState state) => Now - RestoredState.TimeOf(state) < JoinMilliseconds;
+
+    /// <summary>Describes a target that does not look like the whole of a member's old data, or returns null.</summary>
+    private string? DoubtAbout(StorageOptions target)
+    {
+        if (!RestoreTarget.HasData(Disk, target))
+            return Overwrite ? $"{target.DataDirectory} had no data to replace. Check that it is the member's dataDir." : null;
+
+        return target.DataLogDirectory is null && !RestoreSource.HasLog(target)
+            ? $"{target.DataDirectory} had no transaction log. If this member has a dataLogDir, move the old logs out of it before you "
+                + "start the member. The previous data needs them, and the server would purge them."
+            : null;
     }
 
     private void RequireFreeTargets()
@@ -89,9 +116,13 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
             foreach (StorageOptions target in targets)
                 locked.Add(new RestoreTarget(Disk, target));
             RequireFreeTargets();
+            string[] doubts = [.. targets.Select(DoubtAbout).OfType<string>()];
             await Blocking.RunAsync(call, "Writing", () => Prepare(locked, state, cancellationToken), CancellationToken.None);
             await Task.Delay(RestoreEpoch.WaitBefore(state.LastZxid.Epoch, Now), cancellationToken);
-            return [.. locked.Select(target => target.Commit(state)).OfType<string>()];
+            string[] moved = [.. locked.Select(target => target.Commit(state)).OfType<string>()];
+            foreach (string doubt in doubts)
+                call.Output.Warning(doubt);
+            return moved;
         }
         finally
         {

@@ -27,15 +27,18 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
             throw CliException.Usage($"{missing} does not exist. Name a server's dataDir, and its dataLogDir with --log-dir if it has one.");
 
         // Restoring the newest snapshot alone would silently lose every write after it.
-        if (logDirectory is null && !Directory.EnumerateFiles(storage.LogFiles, "log.*").Any())
+        if (logDirectory is null && !HasLog(storage))
         {
             throw CliException.Usage(
                 $"{storage.LogFiles} has no transaction log. If the server has a dataLogDir, name it with --log-dir. To restore a snapshot "
-                + "without the writes after it, name the snapshot file.");
+                + $"without the writes after it, name the snapshot file.{EarlierHistory(storage)}");
         }
 
         return new RestoreSource(path, storage);
     }
+
+    /// <summary>Whether an existing log directory has a transaction log.</summary>
+    public static bool HasLog(StorageOptions storage) => Directory.EnumerateFiles(storage.LogFiles, "log.*").Any();
 
     /// <summary>Describes a server's directories. Each may be named with or without <c>version-2</c>.</summary>
     public static StorageOptions StorageOf(string dataDirectory, string? logDirectory)
@@ -47,17 +50,33 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
     /// <summary>Rebuilds the state at a point, without changing or locking any file.</summary>
     public async Task<PastState> LoadAsync(Invocation call, RestorePoint point, CancellationToken cancellationToken)
     {
-        PastState past = await Blocking.RunAsync(
-            call,
-            $"Reading {Path}",
-            () => Storage is null
-                ? BackupFile.Load(PhysicalDisk.Instance, Path, point)
-                : RetainedHistory.Load(PhysicalDisk.Instance, Storage, point, cancellationToken),
-            cancellationToken);
+        PastState past;
+        try
+        {
+            past = await Blocking.RunAsync(
+                call,
+                $"Reading {Path}",
+                () => Storage is null
+                    ? BackupFile.Load(PhysicalDisk.Instance, Path, point)
+                    : RetainedHistory.Load(PhysicalDisk.Instance, Storage, point, cancellationToken),
+                cancellationToken);
+        }
+        catch (CliException e) when (e.Code == ExitCodes.Usage && Storage is not null)
+        {
+            throw CliException.Usage(e.Message + EarlierHistory(Storage), e);
+        }
+
         foreach (string note in past.Notes)
             call.Output.Warning(note);
         return past;
     }
+
+    /// <summary>A sentence for an operator who tries another point after a restore has already replaced the source.</summary>
+    private static string EarlierHistory(StorageOptions storage) =>
+        Directory.GetDirectories(storage.DataDirectory, $"{RestoreTarget.OldDataPrefix}*") is { Length: > 0 } folders
+            ? $" A restore has moved the earlier history to {string.Join(" and ", folders.Order(StringComparer.Ordinal))}, "
+                + "which can be the source."
+            : "";
 
     private static string Root(string directory)
     {

@@ -44,6 +44,9 @@ internal static class RestoredState
     /// <summary>The identity of the ensemble that a state belongs to, or <see cref="Guid.Empty"/>.</summary>
     public static Guid IdentityOf(RecoveredState state) => EnsembleIdentity.Read(state.Tree, state.LastZxid).Id;
 
+    /// <summary>When the restore that produced a fresh state took place, in Unix milliseconds.</summary>
+    public static long TimeOf(RecoveredState state) => state.Tree.Find(RestoredHistory.IdentityPath)?.Stat.Mtime ?? 0;
+
     /// <summary>The shortest wait for new sessions that a state records.</summary>
     public static TimeSpan HoldOf(RecoveredState state) => TimeSpan.FromMilliseconds(RestoreHold.Find(state.Sessions)?.TimeoutMilliseconds ?? 0);
 }

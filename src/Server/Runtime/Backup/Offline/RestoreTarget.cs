@@ -13,6 +13,9 @@ namespace Coordination.Server.Runtime.Backup;
 /// </summary>
 internal sealed class RestoreTarget : IDisposable
 {
+    /// <summary>The start of the name of a folder with old files. The new epoch follows.</summary>
+    public const string OldDataPrefix = "before-restore-";
+
     // A server deletes a file with this kind of name if a crash leaves it behind.
     private static readonly string UnverifiedName = DataFileName.Unfinished("snapshot.restored");
 
@@ -26,6 +29,10 @@ internal sealed class RestoreTarget : IDisposable
 
     /// <summary>Whether a directory has any snapshot or log.</summary>
     public static bool HasData(IDisk disk, StorageOptions storage) => NamedZxids(disk, storage).Any();
+
+    /// <summary>Whether a directory has continued after a zxid. A standalone server does so without a new epoch.</summary>
+    public static bool HasPassed(IDisk disk, StorageOptions storage, Zxid zxid) =>
+        HighestEpoch(disk, storage) > zxid.Epoch || NamedZxids(disk, storage).Any(named => named > zxid);
 
     /// <summary>The highest epoch that a directory shows to have been used.</summary>
     public static int HighestEpoch(IDisk disk, StorageOptions storage)
@@ -52,7 +59,7 @@ internal sealed class RestoreTarget : IDisposable
     {
         Zxid last = state.LastZxid;
         string snapshot = DataFileName.Snapshot(last);
-        string folder = string.Create(CultureInfo.InvariantCulture, $"before-restore-{last.Epoch}");
+        string folder = string.Create(CultureInfo.InvariantCulture, $"{OldDataPrefix}{last.Epoch}");
 
         // A member starts with data of a later epoch than its current one only if that epoch is announced.
         WriteEpoch(EpochFiles.AcceptedName, last.Epoch);
@@ -60,12 +67,15 @@ internal sealed class RestoreTarget : IDisposable
         _disk.Rename(PathOf(UnverifiedName), PathOf(snapshot));
         _disk.SyncDirectory(_storage.SnapshotFiles);
 
+        // When the same state is installed again, its commit record must not replace the one that was moved aside.
+        CommitRecordFile record = new(_disk, _storage);
+        string? own = record.TryRead()?.Committed == last ? CommitRecordFile.Name : null;
         bool hasMoved = MoveAside(_storage.DataLogDirectory ?? _storage.DataDirectory, folder, DataFileName.LooksLikeLog);
-        hasMoved |= MoveAside(_storage.DataDirectory, folder, name => name != snapshot && IsOldData(name));
+        hasMoved |= MoveAside(_storage.DataDirectory, folder, name => name != snapshot && name != own && IsOldData(name));
 
         // The gap says that the history has no transaction from before the restore. It keeps out an old member that has no identity.
         IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
-        new CommitRecordFile(_disk, _storage).Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
+        record.Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
         _disk.Rename(PathOf(EpochFiles.AnnouncedName), PathOf(EpochFiles.CurrentName));
         _disk.SyncDirectory(_storage.SnapshotFiles);
         return hasMoved ? Path.Combine(_storage.DataDirectory, folder) : null;

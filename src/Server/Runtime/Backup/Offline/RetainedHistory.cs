@@ -95,6 +95,13 @@ internal sealed class RetainedHistory
     private Zxid LastCommitted()
     {
         Zxid last = _log.FindAtOrBefore(_committed)?.Zxid is { } logged && logged > _snapshots[0].Last ? logged : _snapshots[0].Last;
+        if (_committed != Everything && last < _committed)
+        {
+            throw Invalid(
+                $"The log in '{_storage.LogFiles}' ends at {last}, but this member had committed the transactions up to {_committed}. Check "
+                + $"the log directory, use the data directory of another member, or restore to {last} and accept the loss.");
+        }
+
         if (_committed != Everything && FindTolerantly(() => _log.FindAtOrBefore(Everything)) is { } end && end.Zxid > last)
         {
             _notes.Add(

@@ -1,0 +1,121 @@
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Server.Consensus.Integrity;
+using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Storage;
+using Coordination.Server.Tree;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Backups;
+
+/// <summary>Steps of a full restore that an operator repeats, mistypes or leaves out.</summary>
+public sealed class RestoreMistakeTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly TestTool _tool = new();
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Fact]
+    public async Task Join_does_not_rewind_a_standalone_server_within_its_epoch()
+    {
+        string snapshot = WriteRestoredSnapshot("used", TimeSpan.Zero);
+        EmbeddedServerOptions options = new() { DataDirectory = _tool.Directory.Combine("used"), MaxSessionTimeout = TimeSpan.FromSeconds(1) };
+        await using (await EmbeddedServer.StartAsync(options, Stop))
+        {
+            await Eventually.HoldsAsync(
+                () => Directory.GetFiles(Path.GetDirectoryName(snapshot)!, "log.*").Length > 0, Patience, static () => "the hold did not end", Stop);
+        }
+
+        (await _tool.RunAsync("restore", snapshot, "--join", "--data-dir", "used", "--overwrite")).Expect(ExitCodes.Conflict, "go backwards");
+    }
+
+    [Fact]
+    public async Task The_snapshot_of_an_old_restore_is_a_backup_and_cannot_be_joined()
+    {
+        string snapshot = WriteRestoredSnapshot("old", TimeSpan.FromDays(2));
+
+        (await _tool.RunAsync("restore", snapshot, "--join", "--data-dir", "new")).Expect(ExitCodes.Usage, "more than a day");
+        JsonElement result = (await _tool.SucceedAsync("restore", snapshot, "--data-dir", "new", "--json")).Json;
+
+        Assert.True(result.GetProperty("epoch").GetInt32() > new Zxid(Convert.ToInt64(Path.GetExtension(snapshot)[1..], 16)).Epoch);
+    }
+
+    [Fact]
+    public async Task A_log_that_lacks_committed_transactions_is_not_the_newest_state()
+    {
+        long last = await WriteHistoryAsync("data");
+        new CommitRecordFile(PhysicalDisk.Instance, Storage("data")).Replace(CommitRecord.None with { Committed = new Zxid(last + 100) });
+
+        (await _tool.RunAsync("restore", "data", "--data-dir", "new")).Expect(ExitCodes.DataRefused, "had committed");
+        await _tool.SucceedAsync("restore", "data", "--data-dir", "new", "--to", $"{last}");
+    }
+
+    [Fact]
+    public async Task A_repeated_join_leaves_the_previous_data_as_it_was()
+    {
+        long last = await WriteHistoryAsync("data");
+        new CommitRecordFile(PhysicalDisk.Instance, Storage("data")).Replace(CommitRecord.None with { Committed = new Zxid(last) });
+        string[] join = ["restore", WriteRestoredSnapshot("first", TimeSpan.Zero), "--join", "--data-dir", "data", "--overwrite", "--json"];
+
+        string previous = (await _tool.SucceedAsync(join)).Json.GetProperty("movedAside")[0].GetString()!;
+        await _tool.SucceedAsync(join);
+
+        Assert.Equal(new Zxid(last), new CommitRecordFile(PhysicalDisk.Instance, Storage(previous)).TryRead()?.Committed);
+    }
+
+    [Fact]
+    public async Task A_second_attempt_is_told_where_the_earlier_history_is()
+    {
+        string[] restore = ["restore", "data", "--to", $"{await WriteHistoryAsync("data")}", "--data-dir", "data", "--overwrite", "--json"];
+        string previous = (await _tool.SucceedAsync(restore)).Json.GetProperty("movedAside")[0].GetString()!;
+
+        (await _tool.RunAsync(restore)).Expect(ExitCodes.Usage, previous);
+        await File.WriteAllBytesAsync(Path.Combine(Storage("data").LogFiles, "log.7fffffff00000001"), [], Stop);
+        (await _tool.RunAsync(restore)).Expect(ExitCodes.Usage, previous);
+    }
+
+    [Fact]
+    public async Task A_mistyped_directory_and_a_forgotten_log_directory_are_reported()
+    {
+        await WriteHistoryAsync("data", "logs");
+        string[] restore = ["restore", "data", "--log-dir", "logs", "--overwrite", "--data-dir"];
+
+        (await _tool.RunAsync([.. restore, "dtaa"])).Expect(ExitCodes.Success, "had no data to replace");
+        (await _tool.RunAsync([.. restore, "data"])).Expect(ExitCodes.Success, "If this member has a dataLogDir");
+    }
+
+    private StorageOptions Storage(string name) => new() { DataDirectory = _tool.Directory.Combine(name) };
+
+    /// <returns>The zxid of a create in the history.</returns>
+    private async Task<long> WriteHistoryAsync(string data, string? logs = null)
+    {
+        EmbeddedServerOptions options = new()
+        {
+            DataDirectory = _tool.Directory.Combine(data),
+            Configure = server => server.DataLogDirectory = logs is null ? null : _tool.Directory.Combine(logs),
+        };
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(options, Stop);
+        await using CoordinationClient client = CoordinationClient.Create(
+            server.ConnectionString, static client => client.SessionTimeout = client.ConnectTimeout = client.OperationTimeout = Patience);
+        return (await client.CreateAsync("/key", cancellationToken: Stop)).Stat.Czxid;
+    }
+
+    /// <returns>The snapshot of a restore that took place some time ago.</returns>
+    private string WriteRestoredSnapshot(string name, TimeSpan age)
+    {
+        long time = (DateTimeOffset.UtcNow - age).ToUnixTimeMilliseconds();
+        Server.Replication.RecoveredState state = RestoredState.Create(new DataTree(), RestoreEpoch.Choose(0, time), 0, time);
+        using RestoreTarget target = new(PhysicalDisk.Instance, Storage(name));
+        target.Prepare(state);
+        target.Commit(state);
+        return Path.Combine(Storage(name).SnapshotFiles, DataFileName.Snapshot(state.LastZxid));
+    }
+}
