@@ -91,6 +91,23 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
+    public async Task Disposing_the_client_deletes_its_empty_parents()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+
+        // A closing client waits only briefly for the server, so an attempt can fail on a busy machine.
+        await RecipeWorld.UntilAsync(
+            async () =>
+            {
+                string path = $"/locks/{Guid.NewGuid():N}";
+                await using (var client = CoordinationClient.Create(log.Server.ConnectionString))
+                    await (await client.CreateLock(path + "/a").AcquireAsync()).DisposeAsync();
+                return await log.Other.ExistsAsync(path) is null;
+            },
+            "a disposed client has deleted its parents");
+    }
+
+    [Fact]
     public void A_parent_that_another_client_has_used_must_stay_unchanged_for_longer()
     {
         const long Wait = TemporaryParents.SharedIdleTime;
