@@ -72,13 +72,13 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             return node.Previous?.Value.Contender;
     }
 
-    /// <summary>Returns a listing in flight that is worth waiting for, or null.</summary>
-    public Task? PendingListingFor(LocalWaiter waiter)
+    /// <summary>Returns a listing in flight that is worth waiting for, or a completed task.</summary>
+    public Task PendingListingFor(LocalWaiter waiter)
     {
         lock (_gate)
         {
             return _listings == 0 || _listing?.Stamp > waiter.JoinedAt
-                ? null
+                ? Task.CompletedTask
                 : (_listed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }

@@ -37,7 +37,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
             }
 
             // Many waiters can time out at once. The first one's listing serves the others.
-            while (waiter.Queue.PendingListingFor(waiter) is { } pending)
+            while (waiter.Queue.PendingListingFor(waiter) is { IsCompleted: false } pending)
                 await pending.WaitAsync(cancellationToken);
             if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
                 && await ProbeAsync(contender, listing, blockers, reader, cancellationToken) is { } look)
