@@ -31,7 +31,9 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     /// <summary>Gets the host names that a caller would have looked up in DNS, with their ports.</summary>
     public ConcurrentQueue<string> DnsLookups { get; } = new();
 
-    public static async Task<Fixture> StartAsync() => new(await EmbeddedServer.StartAsync());
+    // Tests stop and restart the server. Meanwhile, the system could give an ephemeral port to another test's server.
+    public static async Task<Fixture> StartAsync() =>
+        new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free() }, Cancellation));
 
     /// <summary>What the ServiceDefaults project of Aspire's templates does for HTTP clients.</summary>
     public static void AddServiceDefaults(IServiceCollection services)
@@ -73,11 +75,13 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     public static async Task<string> AskAsync(WebApplication caller, bool hold = false) =>
         (await caller.Services.GetRequiredService<Names.NamesClient>().AskAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
 
-    public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(options =>
+    public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient);
+
+    public void ConfigureClient(CoordinationOptions options)
     {
         options.ConnectionString = server.ConnectionString;
         options.SessionTimeout = options.OperationTimeout = Limit;
-    });
+    }
 
     /// <summary>Starts an instance with an HTTP/1.1 port and a separate HTTP/2 port, and waits until it is registered.</summary>
     public async Task<Backend> StartBackendAsync(string name, string service = "stock", Action<WebApplicationBuilder>? configure = null)

@@ -19,7 +19,7 @@ public sealed class HandlerTests
             fixture.ReplaceDns(builder.Services);
             if (defaultsFirst)
                 AddServiceDefaults(builder.Services);
-            fixture.AddClient(builder.Services).AddServiceDirectory();
+            AddDirectory(fixture, builder.Services);
             builder.Services.AddHttpClient("stock").AddCoordinationServiceDiscovery();
             if (!defaultsFirst)
                 AddServiceDefaults(builder.Services);
@@ -49,12 +49,12 @@ public sealed class HandlerTests
         await fixture.StartBackendAsync("a", configure: builder => builder.Configuration["Kestrel:Endpoints:http:Protocols"] = mainProtocol);
         WebApplication caller = await fixture.StartAsync(builder =>
         {
-            fixture.AddClient(builder.Services).AddServiceDirectory();
+            AddDirectory(fixture, builder.Services);
             builder.Services.AddGrpcClient<Names.NamesClient>(options => options.Address = new(address)).AddCoordinationServiceDiscovery();
         });
         await fixture.ClientOf(caller).ConnectAsync(Cancellation);
 
-        Assert.Equal("a", await AskAsync(caller));
+        Assert.Equal("a", await AskAsync(caller).WaitAsync(Limit, Cancellation));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class HandlerTests
             builder.Configuration["Services:stock:http:0"] = configured.Instance.ToUri()!.AbsoluteUri;
             fixture.ReplaceDns(builder.Services);
             AddServiceDefaults(builder.Services);
-            fixture.AddClient(builder.Services).AddServiceDirectory();
+            AddDirectory(fixture, builder.Services);
             builder.Services.ConfigureHttpClientDefaults(static http => http.AddCoordinationServiceDiscovery());
         });
 
@@ -76,4 +76,8 @@ public sealed class HandlerTests
 
         await AnsweredByAsync(() => GetAsync(caller, "https+http://stock/name"), "a");
     }
+
+    /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so that timer never fires here.</summary>
+    private static void AddDirectory(Fixture fixture, IServiceCollection services) =>
+        fixture.AddClient(services.AddSingleton<TimeProvider>(new ManualTimers(TimeSpan.FromSeconds(5)))).AddServiceDirectory();
 }

@@ -71,7 +71,7 @@ public sealed class ProviderTests : IAsyncLifetime
     public async Task Keyed_client_base_path_and_capitals_are_supported()
     {
         WebApplication caller = await _fixture.StartAsync(builder => builder.Services
-            .AddKeyedCoordination("other", options => options.ConnectionString = _fixture.Server.ConnectionString)
+            .AddKeyedCoordination("other", _fixture.ConfigureClient)
             .AddServiceDiscovery().AddServiceDiscovery().AddServiceDirectory(static options => options.BasePath = "/shop"));
         await caller.Services.GetRequiredKeyedService<ICoordinationClient>("other").CreateAsync(
             "/shop/Stock/one", """{"address":"one.test","port":1}"""u8.ToArray(), new() { CreateParents = true });

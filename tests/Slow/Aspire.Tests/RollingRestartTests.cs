@@ -23,10 +23,12 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     private static readonly int Rounds = ProofScale.Of(1, 1, 5);
 
     private readonly ConcurrentQueue<string> _failures = new();
+    private readonly ConcurrentQueue<string> _startupFailures = new();
 
     // Each hop, with the process that answered it.
     private readonly ConcurrentDictionary<(string Hop, int Process), bool> _answered = new();
     private int _calls;
+    private volatile bool _isRestarting;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -48,7 +50,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
             await AnsweredAsync(Replicas, "stock", "grpc", "orders");
 
             // Until now, the gateway may not have learned of the first instances.
-            _failures.Clear();
+            _isRestarting = true;
             Interlocked.Exchange(ref _calls, 0);
             await Task.WhenAll(RestartAsync(app, "stock", "stock", "grpc"), RestartAsync(app, "orders", "orders"));
         }
@@ -92,7 +94,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         () => hops.All(hop => _answered.Keys.Count(key => key.Hop == hop) >= processes),
         Limit,
         () => $"{processes} processes answer on {string.Join(" and ", hops)}. Answered: {string.Join(", ", _answered.Keys)}. "
-            + $"First failure: {_failures.FirstOrDefault()}",
+            + $"First failure: {_failures.FirstOrDefault() ?? _startupFailures.FirstOrDefault()}",
         Cancellation);
 
     private async Task CallAsync(HttpClient gateway, CancellationToken stop)
@@ -108,6 +110,8 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 
     private async Task<Reply?> GetAsync(HttpClient gateway, string path)
     {
+        // A call that began before the instances were known can wait for DNS and fail much later.
+        ConcurrentQueue<string> failures = _isRestarting ? _failures : _startupFailures;
         Interlocked.Increment(ref _calls);
         try
         {
@@ -115,7 +119,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         }
         catch (HttpRequestException e)
         {
-            _failures.Enqueue($"{path}: {e.Message}");
+            failures.Enqueue($"{path}: {e.Message}");
             return null;
         }
     }
