@@ -41,7 +41,6 @@ internal static class EnsembleFiles
                 using FileStream file = PrivateFile.Create(path);
                 written.Add(path);
                 file.Write(Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: true);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

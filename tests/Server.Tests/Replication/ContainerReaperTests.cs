@@ -181,6 +181,21 @@ public sealed class ContainerReaperTests
         Assert.InRange(Containers - tree.Indexes.Containers.Count, (perMinute / 60) - 10, (perMinute / 60) + 11);
     }
 
+    [Fact]
+    public void Frequent_checks_do_not_exceed_an_explicit_limit()
+    {
+        var driver = new ReplicaDriver(
+            new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = 60, ContainerCheckIntervalMilliseconds = 100 });
+        DataTree tree = driver.Replica.State.Tree;
+        for (int i = 0; i < 100; i++)
+        {
+            AddUsedContainer(tree, $"/c{i}", 1);
+            RunFor(driver, 100);
+        }
+
+        Assert.InRange(100 - tree.Indexes.Containers.Count, 9, 11);
+    }
+
     /// <summary>Ticks whenever the replica asks for it, as the runtime does.</summary>
     private static void RunFor(ReplicaDriver driver, long milliseconds)
     {

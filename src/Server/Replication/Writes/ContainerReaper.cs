@@ -67,7 +67,8 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         if (_due.Count > 0)
             return;
 
-        _scanStart = now.MonotonicMilliseconds;
+        // The pace carries over from the previous scan, so frequent scans cannot exceed the limit.
+        _scanStart = Math.Max(now.MonotonicMilliseconds, NextTake);
         _taken = 0;
         _keptContainers = 0;
         tree.Indexes.Containers.Rewind();
