@@ -13,8 +13,9 @@ public sealed class SampleTests
     private static string Samples { get; } = Path.Combine(Root(), "samples");
 
     public static TheoryData<string> ConsoleSamples =>
-        [.. Directory.EnumerateDirectories(Samples).Select(static folder => Path.GetFileName(folder)!)
-            .Where(static name => name is not ("LiveBoard" or "Shop" or "Shop.Tests" or "UnitTests" or "bin" or "obj"))];
+        [.. Directory.EnumerateFiles(Samples, "*.csproj", SearchOption.AllDirectories)
+            .Select(static project => Path.GetRelativePath(Samples, Path.GetDirectoryName(project)!))
+            .Where(static name => name is not ("LiveBoard" or "Shop" or "Shop.Tests" or "UnitTests"))];
 
     /// <summary>Only Program.cs counts. Code that simulates an external system, such as a database table, has its own file.</summary>
     [Theory]
