@@ -23,7 +23,7 @@ run() {
 
 # Exit code 8 means that the filter left a project without tests.
 run --solution tests/Slow/Slow.sln --filter-not-trait Category=Safety --ignore-exit-code 8 \
-    --filter-not-namespace Coordination.Browser.Tests Coordination.Aspire.Tests
+    --filter-not-namespace 'Coordination.Browser.Tests*' Coordination.Aspire.Tests
 # The browser tests run alone. They keep Chromium and up to seven applications busy, whose sessions last 6 s, which takes two cores.
 run --project tests/Slow/Browser
 # So do the Aspire tests, which start an orchestrator and five services.

@@ -42,6 +42,8 @@ internal sealed class BackupCommand : CliCommand
         try
         {
             Uri server = await DownloadFromAnyAsync(call, http, servers, temporary, cancellationToken);
+            using (IDiskFile written = PhysicalDisk.Instance.Open(temporary, DiskOpenMode.ReadWrite))
+                written.Sync();
             PastState past = await Blocking.RunAsync(call, "Verifying", () => BackupFile.Load(PhysicalDisk.Instance, temporary), cancellationToken);
             File.Move(temporary, path, call.Get(_overwrite));
             PhysicalDisk.Instance.SyncDirectory(Path.GetDirectoryName(path)!);
@@ -121,7 +123,6 @@ internal sealed class BackupCommand : CliCommand
         }
 
         await file.FlushAsync(cancellationToken);
-        RandomAccess.FlushToDisk(file.SafeFileHandle);
     }
 
     /// <summary>Tells a broken connection from a failure of the local disk. Only after the first is another server tried.</summary>

@@ -162,7 +162,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <returns>A task.</returns>
     public Task LeaveAsync(Contender contender)
     {
-        // The next waiter's reads follow the delete in the same round trip.
+        // The next waiter sends its reads after the delete, without waiting for the response.
         Task deleting = DeleteAsync(contender);
         contender.Waiter?.Leave();
         return deleting;

@@ -44,13 +44,10 @@ internal sealed class LocalWaiter
         JoinedAt = Queue.Add(_node, contender.Czxid);
     }
 
-    /// <summary>
-    /// Waits until no predecessor is left or a token is canceled, and never fails. It continues on the thread that ends the wait, so that
-    /// the waiter's reads go out together with the predecessor's delete.
-    /// </summary>
+    /// <summary>Waits until no predecessor is left or a token is canceled, and never fails.</summary>
     public async Task WaitAsync(CancellationToken elapsed, CancellationToken cancellationToken)
     {
-        var signal = new TaskCompletionSource(TaskCreationOptions.None);
+        var signal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Either the predecessor sees the signal, or this waiter sees that the predecessor has left.
         Interlocked.Exchange(ref _signal, signal);
@@ -69,14 +66,7 @@ internal sealed class LocalWaiter
     {
         Queue.First = Contender!.Path.Name;
         if (!Queue.Kind.BlocksItself)
-            LetNextReaderLook();
-    }
-
-    /// <summary>Leaves the local queue as a reader. The next one continues on the thread pool, because there can be thousands.</summary>
-    public void LetNextReaderLook()
-    {
-        if (Remove() is { } next)
-            ThreadPool.UnsafeQueueUserWorkItem(static waiter => Wake(waiter), next, preferLocal: false);
+            Leave();
     }
 
     /// <summary>Call this before a downgrade checks that the lock is held. A release then either sees it or fails that check.</summary>
@@ -85,13 +75,9 @@ internal sealed class LocalWaiter
     /// <summary>Leaves the local queue. Further calls do nothing.</summary>
     public void Leave()
     {
-        if (!Queue.Kind.BlocksItself)
-            LetNextReaderLook();
-        else if (Remove() is { } next)
+        if (!Interlocked.Exchange(ref _hasLeft, true) && Queue.Remove(_node) is { } next)
             Wake(next);
     }
 
     private static void Wake(object? waiter) => Volatile.Read(ref ((LocalWaiter)waiter!)._signal)?.TrySetResult();
-
-    private LocalWaiter? Remove() => Interlocked.Exchange(ref _hasLeft, true) ? null : Queue.Remove(_node);
 }

@@ -123,7 +123,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     {
         LocalWaiter waiter = contender.Waiter!;
         if (blockers.Count == 0 && !kind.BlocksItself)
-            waiter.LetNextReaderLook();
+            waiter.Leave();
 
         var reads = new Task<ZnodeStat?>[blockers.Count + 1];
         for (int i = 0; i < blockers.Count; i++)

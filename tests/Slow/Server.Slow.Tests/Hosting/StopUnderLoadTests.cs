@@ -106,6 +106,7 @@ public sealed class StopUnderLoadTests : IDisposable
         options.Sync = SyncStrategy.Thread;
         options.ContainerCheckInterval = TimeSpan.FromSeconds(1);
         options.ContainerMaxNeverUsed = TimeSpan.FromMilliseconds(1);
+        options.ContainersPerMinute = 10_000;
         TestServer server = await TestServer.StartAsync(options, new FailingDisk { Delay = static () => 20 }).WaitAsync(Limit);
         using RawClient client = await server.ConnectAsync();
         await client.CallAsync(OpCode.AddWatch, new AddWatchRequest("/", AddWatchMode.PersistentRecursive));
