@@ -26,7 +26,8 @@ internal abstract class SnapshotBuilder<TSnapshot>
     protected abstract bool Apply(TreeChange change);
 
     /// <summary>Creates a snapshot. It must share unchanged data with the previous one, because this runs after every change.</summary>
-    protected abstract TSnapshot Build(Freshness freshness);
+    /// <returns>Null to publish nothing.</returns>
+    protected abstract TSnapshot? Build(Freshness freshness);
 
     private TSnapshot? Next(TreeChange change)
     {

@@ -15,8 +15,7 @@ internal sealed class Group : IGroup
     {
         _context = context;
         Path = path;
-        _views = SnapshotBuilder<GroupView>.Observe(
-            () => context.Client.ObserveTree(path, CacheViews.OptionsOf(CacheScope.Children)), () => new ViewBuilder(path));
+        _views = Observe(() => new ViewBuilder(path));
     }
 
     public ZnodePath Path { get; }
@@ -42,8 +41,12 @@ internal sealed class Group : IGroup
 
     public IDisposable Subscribe(IObserver<GroupView> observer) => _views.Subscribe(observer);
 
+    /// <summary>Feeds the changes of the group's children to a new builder for each subscription.</summary>
+    public IObservable<T> Observe<T>(Func<SnapshotBuilder<T>> create)
+        where T : class => SnapshotBuilder<T>.Observe(() => _context.Client.ObserveTree(Path, CacheViews.OptionsOf(CacheScope.Children)), create);
+
     // The group a/b is an empty persistent child of the group a. Its child count cannot tell, because a watch does not refresh it.
-    private static bool IsMember(Znode znode) => znode.Stat.EphemeralOwner != 0 || !znode.Data.IsEmpty;
+    public static bool IsMember(Znode znode) => znode.Stat.EphemeralOwner != 0 || !znode.Data.IsEmpty;
 
     private static GroupMember ToMember(Znode znode) => new(znode.Path.Name, znode.Data, znode.Stat.Czxid);
 

@@ -1,45 +1,35 @@
 using System.Collections.Immutable;
+using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>
 /// Tracks which partitions belong to one member. It counts the members that outrank that member for each partition, so a join or a leave
-/// costs one hash per partition, whatever the size of the group.
+/// costs one hash per partition, whatever the size of the group. The member has no partitions while it is not in the group.
 /// </summary>
+/// <param name="members">The path of the group.</param>
 /// <param name="self">The ID of the member.</param>
 /// <param name="partitions">The names of the partitions.</param>
-internal sealed class PartitionOwnership(string self, string[] partitions)
+internal sealed class PartitionOwnership(ZnodePath members, string self, string[] partitions) : SnapshotBuilder<ImmutableHashSet<string>>
 {
     private readonly ulong[] _ownWeights = [.. partitions.Select(partition => RendezvousHash.Weight(self, partition))];
     private readonly int[] _outrankedBy = new int[partitions.Length];
     private readonly HashSet<string> _ids = new(StringComparer.Ordinal);
     private readonly ImmutableHashSet<string>.Builder _won = partitions.ToImmutableHashSet(StringComparer.Ordinal).ToBuilder();
-    private IReadOnlyList<GroupMember>? _members;
 
-    /// <summary>Applies a new list of members.</summary>
-    /// <returns>The member's partitions. It has none while it is not in the list.</returns>
-    public ImmutableHashSet<string> Update(IReadOnlyList<GroupMember> members)
+    protected override bool Apply(TreeChange change)
     {
-        if (SnapshotList<GroupMember>.Difference(_members, members) is not { } change)
-            Reconcile(members);
-        else if (change is (null, { } joined))
-            Count(joined.Id, isMember: true);
-        else if (change is ({ } left, null))
-            Count(left.Id, isMember: false);
+        if (change.Path == members)
+            return false;
 
-        _members = members;
-        return _ids.Contains(self) ? _won.ToImmutable() : [];
+        Count(change.Path.Name, isMember: change.After is { } znode && Group.IsMember(znode));
+        return true;
     }
 
-    private void Reconcile(IReadOnlyList<GroupMember> members)
-    {
-        string[] ids = [.. members.Select(static member => member.Id)];
-        string[] left = [.. _ids.Except(ids, StringComparer.Ordinal)];
-        foreach (string id in ids)
-            Count(id, isMember: true);
-        foreach (string id in left)
-            Count(id, isMember: false);
-    }
+    // A suspended view may be stale, so it moves nothing. The locks guard the current assignment.
+    protected override ImmutableHashSet<string>? Build(Freshness freshness) =>
+        freshness == Freshness.Suspended ? null : _ids.Contains(self) ? _won.ToImmutable() : [];
 
     private void Count(string id, bool isMember)
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -38,10 +37,8 @@ internal sealed class Partitioner : IPartitioner
         IPersistentNode member = _group.Join();
         try
         {
-            // A suspended view may be stale, so it moves nothing. The locks guard the current assignment.
-            var ownership = new PartitionOwnership(member.Path.Name, [.. _partitions.Select(static partition => partition.Name)]);
-            IObservable<ImmutableHashSet<string>> assignments =
-                _group.Where(static view => view.Freshness != Freshness.Suspended).Select(view => ownership.Update(view.Members));
+            string[] names = [.. _partitions.Select(static partition => partition.Name)];
+            IObservable<ImmutableHashSet<string>> assignments = _group.Observe(() => new PartitionOwnership(_group.Path, member.Path.Name, names));
             await foreach (ImmutableHashSet<string> owned in assignments.ReadLatestAsync(static (_, newer) => newer, cancellationToken))
                 Divide(owned, shares, ending, work);
 

@@ -48,11 +48,9 @@ public sealed class SingleChangeCostTests
         new(client.CreateGroup(ScriptedTree.Root).Subscribe(static view => Assert.NotNull(view.Members[^1]))));
 
     [Fact]
-    public void Partition_assignment() => AssertCostIsIndependentOfSize(static client =>
-    {
-        var ownership = new PartitionOwnership("m99", ["a", "b", "c"]);
-        return new(client.CreateGroup(ScriptedTree.Root).Subscribe(view => ownership.Update(view.Members)));
-    });
+    public void Partition_assignment() => AssertCostIsIndependentOfSize(static client => new(
+        new Group(RecipeContext.Of(client), ScriptedTree.Root)
+            .Observe(static () => new PartitionOwnership(ScriptedTree.Root, "m99", ["a", "b", "c"])).Subscribe(Assert.NotNull)));
 
     private static void AssertCostIsIndependentOfSize(Func<ICoordinationClient, Reader> start)
     {

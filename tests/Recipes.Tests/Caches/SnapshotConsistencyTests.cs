@@ -93,21 +93,29 @@ public sealed class SnapshotConsistencyTests : IDisposable
     }
 
     [Fact]
-    public void Partitions_are_assigned_as_in_release_0_1_0_even_if_views_are_skipped()
+    public void Partitions_are_assigned_as_in_release_0_1_0_and_do_not_move_while_suspended()
     {
         string[] partitions = [.. Enumerable.Range(0, 20).Select(static i => $"größe-{i}"), new string('x', 300)];
-        var ownership = new PartitionOwnership("m3", partitions);
-        GroupView? group = null;
-        using IDisposable members = _tree.Client.CreateGroup(ScriptedTree.Root).Subscribe(view => group = view);
+        List<IEnumerable<string>> assignments = [];
+        using IDisposable members = new Group(RecipeContext.Of(_tree.Client), ScriptedTree.Root)
+            .Observe(() => new PartitionOwnership(ScriptedTree.Root, "m3", partitions)).Subscribe(assignments.Add);
         _tree.Send(TreeChangeKind.Initialized);
         SortedDictionary<string, Entry> model = new(StringComparer.Ordinal);
         for (int round = 0; round < 100; round++)
         {
-            for (int changes = _random.Next(3); changes > 0; changes--)
+            ChangeAtRandom(model, port: 80);
+            if (round % 3 == 0)
+            {
+                int published = assignments.Count;
+                _tree.Send(TreeChangeKind.Suspended);
                 ChangeAtRandom(model, port: 80);
+                _tree.Send(TreeChangeKind.Suspended);
+                Assert.Equal(published, assignments.Count);
+                _tree.Send(TreeChangeKind.Resynced);
+            }
 
             IEnumerable<string> expected = partitions.Where(partition => model.Keys.MaxBy(id => ReleasedWeight(id, partition)) == "m3");
-            Assert.Equal(expected.Order(StringComparer.Ordinal), ownership.Update(group!.Members).Order(StringComparer.Ordinal));
+            Assert.Equal(expected.Order(StringComparer.Ordinal), assignments[^1].Order(StringComparer.Ordinal));
         }
     }
 

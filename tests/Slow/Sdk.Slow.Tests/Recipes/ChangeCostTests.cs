@@ -9,7 +9,7 @@ namespace Coordination.Sdk.Slow.Tests;
 
 /// <summary>Counts what the whole process allocates while a reader follows 100 and 1,000 znodes on an embedded server.</summary>
 [Collection(nameof(Exclusive))]
-public sealed class ChangeCostTests : IAsyncDisposable
+public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private readonly EmbeddedWorld _world = new();
 
@@ -26,6 +26,7 @@ public sealed class ChangeCostTests : IAsyncDisposable
         (long Single, long Full) large = await MeasureAsync(reader, 1000);
 
         string figures = $"Bytes for a single and a full change: {small} at size 100, {large} at size 1000.";
+        output.WriteLine(figures);
         Assert.True(large.Single <= 2 * small.Single && large.Full <= 12 * small.Full, figures);
     }
 
@@ -73,14 +74,16 @@ public sealed class ChangeCostTests : IAsyncDisposable
         int oldest = 0;
         await ReplaceAsync(0);
 
-        // The minimum leaves out one-time costs, such as buffers that grow.
-        long single = long.MaxValue;
-        long full = long.MaxValue;
-        for (int round = 0; round < 20; round++)
-            single = Math.Min(single, await ReplaceAsync(1));
-        for (int round = 0; round < 3; round++)
-            full = Math.Min(full, await ReplaceAsync(size));
-        return (single, full);
+        return (await MedianAsync(rounds: 21, count: 1), await MedianAsync(rounds: 7, count: size));
+
+        // The median leaves out one-time costs, such as buffers that grow, and rounds in which a second watch lags behind the one that reports.
+        async Task<long> MedianAsync(int rounds, int count)
+        {
+            long[] bytes = new long[rounds];
+            for (int round = 0; round < rounds; round++)
+                bytes[round] = await ReplaceAsync(count);
+            return bytes.Order().ElementAt(rounds / 2);
+        }
 
         async Task<long> ReplaceAsync(int count)
         {
