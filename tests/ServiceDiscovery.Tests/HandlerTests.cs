@@ -1,4 +1,7 @@
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
@@ -40,6 +43,17 @@ public sealed class HandlerTests
         Assert.Equal("a", await http.GetStringAsync(new Uri(backend.Instance.ToUri()!, "/name"), Cancellation));
     }
 
+    [Fact]
+    public async Task First_of_the_applications_own_urls_is_the_main_port_as_in_release_0_1_0()
+    {
+        await using Fixture fixture = await StartAsync();
+        Backend backend = await fixture.StartBackendAsync("a", configure: static builder => builder.Services.ConfigureAll<ServiceRegistrationOptions>(
+            static o => o.Urls = static services => services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses));
+
+        // Kestrel lists the endpoints by name, so the first is the HTTP/2-only "grpc".
+        Assert.Equal(new Uri(backend.Application.Urls.First()), backend.Instance.ToUri());
+    }
+
     [Theory]
     [InlineData("http://stock", "Http2")]
     [InlineData("http://_grpc.stock", "Http1")]
@@ -57,8 +71,10 @@ public sealed class HandlerTests
         Assert.Equal("a", await AskAsync(caller).WaitAsync(Limit, Cancellation));
     }
 
-    [Fact]
-    public async Task Address_from_the_configuration_is_used_until_an_instance_registers()
+    [Theory]
+    [InlineData("stock")]
+    [InlineData("Stock")]
+    public async Task Address_from_the_configuration_is_used_until_an_instance_registers(string service)
     {
         await using Fixture fixture = await StartAsync();
         Backend configured = await fixture.StartBackendAsync("configured", "other");
@@ -72,7 +88,7 @@ public sealed class HandlerTests
         });
 
         Assert.Equal("configured", await GetAsync(caller, "https+http://stock/name"));
-        await fixture.StartBackendAsync("a");
+        await fixture.StartBackendAsync("a", service);
 
         await AnsweredByAsync(() => GetAsync(caller, "https+http://stock/name"), "a");
     }

@@ -68,9 +68,12 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
             return false;
 
         (string service, ConnectionUnavailableException? outage) = await lookup;
-        if (outage is not null)
-            _names.TryRemove(new(target, lookup));
-        return PickerOf(service, address).HasCandidates;
+        bool hasInstance = PickerOf(service, address).HasCandidates;
+
+        // The service may register later with a different spelling.
+        if (outage is not null || !hasInstance)
+            _names.TryUpdate(target, FindNameAsync(target), lookup);
+        return hasInstance;
     }
 
     /// <summary>Returns the picker for the instances of a service that support one of the address's schemes.</summary>
