@@ -46,7 +46,7 @@ internal static class LockCostsCommand
             "Workload", "Cycles per second", "Requests", "Transactions", "Fsyncs", "Client CPU in µs", "Server CPU in µs", "Write in µs", "Read in µs");
         foreach ((LockWorkload workload, LockSystem locks) in workloads.SelectMany(workload => WithFloor(workload, system)))
         {
-            await workload.RunAsync(locks, duration);
+            await workload.WarmUpAsync(locks);
             double[] before = await CountAsync(system.Server, client);
             LockRun run = await workload.RunAsync(locks, duration);
             double[] after = await CountAsync(system.Server, client);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 
 namespace Coordination.Bench.Locks;
 
@@ -14,7 +15,21 @@ internal readonly record struct LockRun(double PerSecond, TimeSpan LongestWait);
 /// <param name="NewNames">Whether every cycle uses a new lock name. Otherwise all callers share one lock.</param>
 internal sealed record LockWorkload(string Title, int Clients, int Callers, bool NewNames)
 {
+    private const int MaxWarmUps = 20;
+
     private static long _lastName;
+
+    /// <summary>Runs until tiered compilation of the client library has nearly stopped, which takes several seconds on two cores.</summary>
+    public async Task WarmUpAsync(LockSystem system)
+    {
+        TimeSpan step = TimeSpan.FromSeconds(1);
+        for (int run = 0, quietRuns = 0; run < MaxWarmUps && quietRuns < 2; run++)
+        {
+            TimeSpan compiling = JitInfo.GetCompilationTime();
+            await RunAsync(system, step);
+            quietRuns = JitInfo.GetCompilationTime() - compiling < step / 20 ? quietRuns + 1 : 0;
+        }
+    }
 
     public async Task<LockRun> RunAsync(LockSystem system, TimeSpan duration)
     {

@@ -67,16 +67,15 @@ internal static class LocksCommand
         bool isMet = true;
         foreach ((LockWorkload workload, int peer, double target) in Rows.Where((_, index) => rows.Contains(index + 1)))
         {
-            // Run 0 is the warm-up. The systems take turns, so that a slow period of the machine affects them all.
+            foreach (LockSystem system in systems)
+                await workload.WarmUpAsync(system);
+
+            // The systems take turns, so that a slow period of the machine affects them all.
             List<LockRun>[] results = [.. systems.Select(static _ => new List<LockRun>())];
-            for (int run = 0; run <= runs; run++)
+            for (int run = 0; run < runs; run++)
             {
                 foreach ((int index, LockSystem system) in systems.Index())
-                {
-                    LockRun result = await workload.RunAsync(system, duration);
-                    if (run > 0)
-                        results[index].Add(result);
-                }
+                    results[index].Add(await workload.RunAsync(system, duration));
             }
 
             double ratio = Median(results[0].Zip(results[peer], static (own, other) => own.PerSecond / other.PerSecond));
