@@ -26,7 +26,9 @@ public sealed partial class CoordinationClient
 
     /// <inheritdoc/>
     public ValueTask<ZnodeStat?> ExistsAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
-        CallAsync(static (parts, path, token) => parts.Operations.ExistsAsync(path, token), path, cancellationToken);
+        _retry is null && ReadyParts is { } parts
+            ? parts.Operations.ExistsAsync(path, cancellationToken)
+            : CallAsync(static (parts, path, token) => parts.Operations.ExistsAsync(path, token), path, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ZnodeChildren> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken = default) =>

@@ -23,6 +23,12 @@ internal interface IWatchListener
     /// <param name="path">Where, on the server.</param>
     void OnEvent(WatchEventType type, string path);
 
+    /// <summary>The delete event that follows for a data watch came with a listing of the parent. See <see cref="SiblingEvents"/>.</summary>
+    /// <param name="siblings">The parent's children and stat directly after the delete.</param>
+    void OnSiblings(in GetChildren2Response siblings)
+    {
+    }
+
     /// <summary>The connection is lost: events may be missed from now on.</summary>
     void OnSuspended();
 

@@ -16,8 +16,11 @@ internal sealed class WatchRegistry
     private readonly SortedDictionary<string, Entry> _children = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Entry> _recursive = new(StringComparer.Ordinal);
 
-    /// <summary>The number of watched paths, summed over all kinds. This is the only member that any thread may read.</summary>
+    /// <summary>The number of watched paths, summed over all kinds. Any thread may read it.</summary>
     public int Count { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>Whether every connection asks for <see cref="SiblingEvents"/>. Any thread may read it.</summary>
+    public bool WantsSiblings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Adds a listener. It then reads (or adds the recursive watch), which arms the watch.</summary>
     /// <param name="kind">What it wants to hear.</param>
@@ -102,6 +105,15 @@ internal sealed class WatchRegistry
     /// <summary>The server rejected the recursive watch. The path's listeners must read again and request their own watches.</summary>
     /// <param name="path">The path on the server.</param>
     public void RecursiveRefused(string path) => Disarm(path);
+
+    /// <summary>Delivers the listing that came with a delete event. Call it before <see cref="Dispatch"/>.</summary>
+    /// <param name="path">The deleted znode's path on the server.</param>
+    /// <param name="siblings">The listing of its parent.</param>
+    public void DispatchSiblings(string path, in GetChildren2Response siblings)
+    {
+        foreach (IWatchListener listener in _data.GetValueOrDefault(path)?.Listeners ?? [])
+            listener.OnSiblings(siblings);
+    }
 
     /// <summary>Delivers an event to the listeners that it affects.</summary>
     /// <param name="watchEvent">As it came, path on the server.</param>

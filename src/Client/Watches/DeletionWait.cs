@@ -15,6 +15,9 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     private volatile bool _deleted;
     private long? _czxid;
 
+    /// <summary>The listing that came with the event that ended the wait, if any.</summary>
+    public GetChildren2Response? Siblings { get; private set; }
+
     /// <summary>Waits.</summary>
     /// <param name="path">The znode.</param>
     /// <param name="cancellationToken">Removes the watch and cancels the wait.</param>
@@ -60,6 +63,13 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     }
 
     /// <inheritdoc/>
+    public void OnSiblings(in GetChildren2Response siblings)
+    {
+        if (_czxid is not null && !_deleted)
+            Siblings = siblings;
+    }
+
+    /// <inheritdoc/>
     public void OnSuspended()
     {
         // Nothing to read from; the wait goes on.
@@ -95,7 +105,9 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     {
         try
         {
-            return await reads.GetPresentAsync(path, cancellationToken) is { } znode && znode.Stat.Czxid == (_czxid ??= znode.Stat.Czxid);
+            // The czxid is stored under the I/O lock, so an event that directly follows the response ends the wait.
+            return await reads.GetPresentAsync(path, cancellationToken, found => _czxid ??= found.Stat.Czxid) is { } znode
+                && znode.Stat.Czxid == _czxid;
         }
         catch (ConnectionUnavailableException)
         {

@@ -22,6 +22,9 @@ internal sealed class WatchedCall<TRequest, TResponse>(
 {
     private bool _watched;
 
+    /// <summary>Receives a successful response under the I/O lock, before any later event is dispatched.</summary>
+    public Action<TResponse>? Found { get; init; }
+
     /// <inheritdoc/>
     public override void BeforeSend(WatchRegistry watches)
     {
@@ -30,8 +33,11 @@ internal sealed class WatchedCall<TRequest, TResponse>(
     }
 
     /// <inheritdoc/>
-    protected override void OnAnswer(ErrorCode error, WatchRegistry watches)
+    protected override void OnAnswer(ErrorCode error, TResponse response, WatchRegistry watches)
     {
+        if (error == ErrorCode.Ok)
+            Found?.Invoke(response);
+
         // Only exists leaves a watch on an absent znode; a refused read leaves none.
         bool absent = error == ErrorCode.NoNode;
         if (!_watched || (error != ErrorCode.Ok && !(absent && Type == OpCode.Exists)))
@@ -53,7 +59,7 @@ internal sealed class AddRecursiveWatchCall(string serverPath, ZnodePath path) :
     public override void BeforeSend(WatchRegistry watches) => _isFirst = watches.RecursiveSent(serverPath);
 
     /// <inheritdoc/>
-    protected override void OnAnswer(ErrorCode error, WatchRegistry watches)
+    protected override void OnAnswer(ErrorCode error, EmptyRecord response, WatchRegistry watches)
     {
         if (error == ErrorCode.Ok)
             watches.RecursiveAccepted(serverPath);
@@ -97,12 +103,16 @@ internal sealed class WatchedReads(ZnodeOperations operations)
     /// <summary>Reads a znode and leaves a data watch if it is there, nothing if not.</summary>
     /// <param name="path">The znode.</param>
     /// <param name="cancellationToken">Abandons the wait.</param>
+    /// <param name="found">Receives the response under the I/O lock if the znode exists.</param>
     /// <returns>The znode, or null.</returns>
-    public async ValueTask<Znode?> GetPresentAsync(ZnodePath path, CancellationToken cancellationToken)
+    public async ValueTask<Znode?> GetPresentAsync(ZnodePath path, CancellationToken cancellationToken, Action<GetDataResponse>? found = null)
     {
         string serverPath = operations.Paths.ToServer(path);
         var get = new WatchedCall<GetDataRequest, GetDataResponse>(
-            Loop, OpCode.GetData, WatchKind.Data, serverPath, static (at, watch) => new(at, watch), path);
+            Loop, OpCode.GetData, WatchKind.Data, serverPath, static (at, watch) => new(at, watch), path)
+        {
+            Found = found,
+        };
         Reply<GetDataResponse> reply = await operations.SendAsync("get", path, get, cancellationToken, Answers.Absent);
         return reply.Error switch
         {
@@ -128,6 +138,20 @@ internal sealed class WatchedReads(ZnodeOperations operations)
             ErrorCode.NoNode => null,
             _ => throw Refusal.Of(reply.Error, "children", path),
         };
+    }
+
+    /// <summary>Asks for <see cref="SiblingEvents"/> on this connection and all later ones.</summary>
+    public void AskForSiblings()
+    {
+        if (Loop.Watches.WantsSiblings)
+            return;
+
+        Loop.Post(() =>
+        {
+            if (!Loop.Watches.WantsSiblings)
+                Loop.Send(InternalRequests.AskForSiblings());
+            Loop.Watches.WantsSiblings = true;
+        });
     }
 
     /// <summary>Starts to listen.</summary>

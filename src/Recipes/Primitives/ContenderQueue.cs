@@ -129,20 +129,21 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                     return await StandsAsync(contender, cancellationToken) ? Turn.First : Turn.Gone;
                 }
 
-                if (!await reader.CheckAsync(look.Unverified, cancellationToken))
-                {
-                    // There may be thousands of nested locks, so find them all at once.
-                    if (reader.FoundNested)
-                        await reader.ListAsync(cancellationToken);
-                    continue;
-                }
-
-                if (acquisition.WantsHolder && look.First is { } first)
+                Task<bool> check = reader.CheckAsync(look.Unverified, cancellationToken);
+                if (acquisition.WantsHolder && look.First is { } first && await check)
                     acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
-                if (limit.IsOver)
+                bool isOver = limit.IsOver;
+                var wait = new BlockerWait(context.Client, Path, look, reader, check);
+                if (!isOver && contender.Waiter?.Predecessor is null)
+                    await limit.WaitAsync(token => wait.RunAsync(contender, rules.Places, token), cancellationToken);
+
+                // There may be thousands of nested locks, so find them all at once.
+                bool isBlocked = await check;
+                if (!isBlocked && reader.FoundNested)
+                    await reader.ListAsync(cancellationToken);
+                if (isBlocked && isOver)
                     return Turn.Behind;
-                if (contender.Waiter?.Predecessor is null)
-                    await limit.WaitAsync(token => WaitForLeaverAsync(contender, look, token), cancellationToken);
+                known = wait.Queue is { } queue ? Observer.Read(queue, contender, reader) : null;
             }
             catch (Exception e) when (e is ZnodeNotFoundException or SessionLostException)
             {
@@ -227,36 +228,5 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     {
         Znode? holder = await context.Client.TryGetAsync(Path / name, cancellationToken);
         return holder is null ? null : Encoding.UTF8.GetString(holder.Data.Span);
-    }
-
-    /// <summary>
-    /// With one slot, wait for the nearest blocker. With several, wait for any to leave; only one contender at a time does so.
-    /// </summary>
-    /// <remarks>The wait ends with the contender's session. The reads before it may have been retried in a newer one.</remarks>
-    private async Task WaitForLeaverAsync(Contender contender, QueueLook look, CancellationToken cancellationToken)
-    {
-        SessionInfo session = context.Client.Session;
-        if (session.Id != contender.Owner)
-            return;
-
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, session.Lost);
-        try
-        {
-            if (rules.Places == 1)
-            {
-                await context.Client.WaitUntilDeletedAsync(Path / look.Place.Nearest!, either.Token);
-                return;
-            }
-
-            await foreach (ChildrenView view in context.Client.WatchChildrenAsync(Path, either.Token))
-            {
-                if (view.Freshness != Freshness.Suspended && view.Current?.Stat.Pzxid != look.ChangedBy)
-                    return;
-            }
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && session.Lost.IsCancellationRequested)
-        {
-            // The caller's next check finds the session lost.
-        }
     }
 }

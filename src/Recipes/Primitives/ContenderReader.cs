@@ -45,7 +45,9 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
     /// <returns>Whether all of them are contenders and still exist.</returns>
     public async Task<bool> CheckAsync(IReadOnlyList<string> names, CancellationToken cancellationToken)
     {
-        bool?[] results = await Task.WhenAll(names.Select(name => IsContenderAsync(name, cancellationToken)));
+        bool?[] results = names.Count == 1
+            ? [await IsContenderAsync(names[0], cancellationToken)]
+            : await Task.WhenAll(names.Select(name => IsContenderAsync(name, cancellationToken)));
         for (int i = 0; i < names.Count; i++)
         {
             if (results[i] == false)

@@ -84,7 +84,7 @@ internal sealed class QueueSnapshot
             }
 
             int distance = ContenderName.Distance(entry.Sequence, sequence);
-            if (distance >= 0 || !kind.BlockedBy.Contains(entry.Kind.BaseName, StringComparer.Ordinal))
+            if (distance >= 0 || !kind.BlockedBy.AsSpan().Contains(entry.Kind.BaseName))
                 continue;
             ahead++;
             if (distance >= nearest)
@@ -117,8 +117,9 @@ internal sealed class QueueSnapshot
 
     private static bool TryRead(string name, QueueRules rules, out QueueEntry entry)
     {
-        foreach (ContenderKind kind in rules.Kinds)
+        for (int i = 0; i < rules.Kinds.Count; i++)
         {
+            ContenderKind kind = rules.Kinds[i];
             if (ContenderName.TryGetSequence(name, kind.BaseName, out int sequence))
             {
                 entry = new(name, sequence, kind);

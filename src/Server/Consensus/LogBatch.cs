@@ -26,6 +26,14 @@ internal sealed class LogBatch
         Entries.Add(new LogEntrySpan(zxid, offset, entry.Length));
     }
 
+    /// <summary>Adds an entry that precedes all others.</summary>
+    public void Prepend(Zxid zxid, ReadOnlySpan<byte> entry)
+    {
+        Add(zxid, entry);
+        Entries.Insert(0, Entries[^1]);
+        Entries.RemoveAt(Entries.Count - 1);
+    }
+
     /// <summary>Removes the entries, and keeps enough memory for a typical batch.</summary>
     public void Clear()
     {

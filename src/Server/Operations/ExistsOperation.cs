@@ -14,6 +14,9 @@ internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
         if (path.Contains((byte)0))
             return ErrorCode.BadArguments;
 
+        if (SiblingListing.IsOptIn(path))
+            caller.Watcher.WantsSiblings = true;
+
         ErrorCode error = GetDataOperation.Find(path, state, caller, out Znode znode);
         if (error == ErrorCode.NoAuth)
             return error;

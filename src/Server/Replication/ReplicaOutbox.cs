@@ -25,6 +25,9 @@ internal sealed class ReplicaOutbox(LogBatch log)
 
     public List<ClosedSession> ClosedSessions { get; } = [];
 
+    /// <summary>Whether the last entry of <see cref="Log"/> queues for a lock that has just changed hands. Only a standalone server sets it.</summary>
+    public bool JoinsQueue { get; set; }
+
     public void MarkDirty(ClientLink link)
     {
         if (link.IsDirty)
@@ -44,6 +47,7 @@ internal sealed class ReplicaOutbox(LogBatch log)
         ClosedSessions.Clear();
         SlowRequests.Clear();
         Log.Clear();
+        JoinsQueue = false;
     }
 }
 

@@ -1,5 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Network;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Runtime.Peers;
@@ -15,6 +16,8 @@ namespace Coordination.Server.Runtime;
 internal sealed class OutboxFlusher(
     Replica replica, ReplicaLoopDependencies dependencies, LogPipeline log, ClientTraffic traffic, PeerIO? peers, Action<LoopInput> post)
 {
+    // The other runners have no precise timer, and a manual clock would never end a delay.
+    private readonly CommitDelay? _delay = dependencies is { Runner: PollingThread, Clock.IsGiven: false } ? new(dependencies.Clock) : null;
     private Zxid _lastSubmitted = replica.LastProcessed;
     private Zxid _lastPersisted = replica.LastProcessed;
     private (long Received, long Sent) _reportedPackets;
@@ -22,6 +25,9 @@ internal sealed class OutboxFlusher(
 
     /// <summary>Whether every submitted log entry is durable.</summary>
     public bool IsLogDurable => _lastPersisted == _lastSubmitted;
+
+    /// <summary>When <see cref="Flush"/> must run although no input has arrived, in monotonic milliseconds.</summary>
+    public long NextDueAt => _delay?.DueAt ?? long.MaxValue;
 
     /// <summary>Empties the outboxes.</summary>
     /// <param name="mailbox">The loop thread runs the fsync itself only while no input is waiting here.</param>
@@ -31,7 +37,7 @@ internal sealed class OutboxFlusher(
     {
         bool allowsInPlace = dependencies.Sync == SyncStrategy.InPlace && !isStopping;
         ScheduleWaitingReads();
-        while (FlushRound(allowsInPlace && !mailbox.HasWaiting) is { } last)
+        while (FlushRound(allowsInPlace && !mailbox.HasWaiting, isStopping) is { } last)
         {
             if (!log.SyncInPlace())
                 return false;
@@ -66,11 +72,12 @@ internal sealed class OutboxFlusher(
     }
 
     /// <returns>The last zxid of the entries that the caller must fsync now, or null.</returns>
-    private Zxid? FlushRound(bool maySyncInPlace)
+    private Zxid? FlushRound(bool maySyncInPlace, bool isStopping)
     {
         ReplicaOutbox outbox = replica.Outbox;
         ZabOutbox? member = replica.Ensemble?.Outbox;
         LogBatch batch = outbox.Log;
+        _delay?.Apply(batch, outbox.JoinsQueue, isStopping);
         bool hasEntries = batch.Entries.Count > 0;
         bool hasOrders = member is { Disk.Count: > 0 };
         bool inPlace = hasEntries && !hasOrders && maySyncInPlace;

@@ -153,7 +153,7 @@ internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
         if (_replica.Ensemble is { } peer)
             _dependencies.Metrics.Replication.Sample(peer, time.WallMilliseconds);
         if (!_lifetime.IsStopping || !TryCompleteStop())
-            _runner.WakeAt(Math.Min(_ticks.PlanNext(), Math.Min(_traffic.NextDueAt, _member?.Peers.NextDueAt ?? long.MaxValue)));
+            _runner.WakeAt(Math.Min(_ticks.PlanNext(), Math.Min(_traffic.NextDueAt, _member?.Peers.NextDueAt ?? _flusher.NextDueAt)));
         return true;
     }
 

@@ -11,6 +11,9 @@ internal abstract class Watcher
     /// <summary>What it holds in both tables, one for each path and table, and more for long paths.</summary>
     internal long WatchCost => (long)DataWatches.Count + DataWatches.Surplus + ChildWatches.Count + ChildWatches.Surplus;
 
+    /// <summary>Whether it has asked for <see cref="SiblingEvents"/>.</summary>
+    internal bool WantsSiblings { get; set; }
+
     /// <summary>What its watches call it; 0 while it has none.</summary>
     internal int Number { get; set; }
 

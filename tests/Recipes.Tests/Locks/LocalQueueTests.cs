@@ -67,12 +67,11 @@ public sealed class LocalQueueTests
         await first.DisposeAsync();
         await (await second.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
         IDistributedWriteLockHandle writing = await third.WaitAsync(RecipeWorld.Limit);
-        int listings = log.Requests.Count(static type => type == OpCode.GetChildren2);
 
         IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
         await RecipeWorld.UntilAsync(
-            () => Task.FromResult(waiters[0].IsCompleted || log.Requests.Count(static type => type == OpCode.GetChildren2) > listings),
-            "the next writer has noticed the downgrade");
+            () => Task.FromResult(waiters[0].IsCompleted || log.StatReads.Contains(reading.HolderPath!.Value.Value, StringComparer.Ordinal)),
+            "the next writer checks the reader that blocks it");
         await log.Client.SyncAsync(Path);
 
         Assert.False(waiters[0].IsCompleted);

@@ -46,6 +46,16 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     }
 
     [Fact]
+    public async Task Acquisition_without_a_timeout_does_not_wait_for_a_nested_lock()
+    {
+        await using IDistributedLockHandle nested = await Locks(_two).CreateLock("file/block-0000000000").AcquireAsync();
+
+        await using IDistributedLockHandle held = await Locks(_one).CreateLock("file").AcquireAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+
+        Assert.True(await held.ConfirmAsync());
+    }
+
+    [Fact]
     public async Task Nested_lock_blocks_neither_a_reader_nor_a_lease()
     {
         await using IDistributedCompositeLockHandle nested =

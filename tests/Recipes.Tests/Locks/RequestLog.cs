@@ -31,6 +31,9 @@ internal sealed class RequestLog : IAsyncDisposable
     /// <summary>The requests of <see cref="Client"/>, without heartbeats and other transactions.</summary>
     public ConcurrentQueue<OpCode> Requests { get; } = new();
 
+    /// <summary>The server paths of its <c>exists</c> requests.</summary>
+    public ConcurrentQueue<string> StatReads { get; } = new();
+
     public long ResponseBytes => Interlocked.Read(ref _responseBytes);
 
     public static async Task<RequestLog> StartAsync(string chroot = "")
@@ -53,7 +56,14 @@ internal sealed class RequestLog : IAsyncDisposable
         if (frame.Direction == FrameDirection.ToClient)
             Interlocked.Add(ref _responseBytes, frame.Body.Length);
         else if (frame.Number > 1 && RawClient.ReadRecord<RequestHeader>(frame.Body.Span).Type is not (OpCode.Ping or OpCode.Multi) and var type)
-            Requests.Enqueue(type);
+            Record(type, frame.Body.Span[RequestHeader.Size..]);
         return FrameVerdict.Forward;
+    }
+
+    private void Record(OpCode type, ReadOnlySpan<byte> body)
+    {
+        if (type == OpCode.Exists)
+            StatReads.Enqueue(RawClient.ReadRecord<ExistsRequest>(body).Path);
+        Requests.Enqueue(type);
     }
 }

@@ -26,12 +26,12 @@ internal class Call<TRequest, TResponse>(OpCode type, BreakRule breakRule, TRequ
     public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
     {
         TResponse response = header.Error == ErrorCode.Ok ? TResponse.Read(ref reader) : default!;
-        OnAnswer(header.Error, watches);
+        OnAnswer(header.Error, response, watches);
         Succeed(new(header.Error, response, TimesSent));
     }
 
     /// <summary>Called on the I/O thread when the response arrives, before the caller is notified.</summary>
-    protected virtual void OnAnswer(ErrorCode error, WatchRegistry watches)
+    protected virtual void OnAnswer(ErrorCode error, TResponse response, WatchRegistry watches)
     {
     }
 }

@@ -34,6 +34,9 @@ internal static class InternalRequests
 
     public static PendingRequest CloseSession() => new InternalRequest<EmptyRecord>(OpCode.CloseSession, default);
 
+    /// <summary>Asks for <see cref="SiblingEvents"/> on this connection.</summary>
+    public static PendingRequest AskForSiblings() => new InternalRequest<ExistsRequest>(OpCode.Exists, new(SiblingEvents.OptInPath, Watch: false));
+
     /// <summary>Removes a watch that has no listeners. The path is a server path.</summary>
     public static PendingRequest RemoveWatches(string path, WatcherType type) =>
         new InternalRequest<RemoveWatchesRequest>(OpCode.RemoveWatches, new(path, type));

@@ -78,6 +78,8 @@ internal sealed class RequestPipeline(
     /// <summary>Registers the watches on a new connection.</summary>
     public void RestoreWatches(ServerConnection connection, TimeSpan now)
     {
+        if (Watches.WantsSiblings)
+            Write(connection, InternalRequests.AskForSiblings(), now);
         foreach (SetWatches2 batch in Watches.Batches(session.Seen.LastZxid))
             Write(connection, InternalRequests.SetWatches(batch), now);
     }
@@ -121,7 +123,7 @@ internal sealed class RequestPipeline(
         switch (header.Xid)
         {
             case WellKnownXid.Notification:
-                Watches.Dispatch(WatcherEvent.Read(ref reader));
+                HandleEvent(header.Zxid, ref reader);
                 return ReplyOutcome.Handled;
             case WellKnownXid.Ping:
                 if (!_pending.TryTakePing(out TimeSpan sentAt))
@@ -204,6 +206,19 @@ internal sealed class RequestPipeline(
         foreach (PendingRequest request in _pending.Break().Concat(_queued))
             completions.Fail(request, failure, authenticationFailure ?? "");
         _queued.Clear();
+    }
+
+    private void HandleEvent(long zxid, ref JuteReader reader)
+    {
+        WatcherEvent watchEvent = WatcherEvent.Read(ref reader);
+        if (Watches.WantsSiblings && watchEvent.Type == WatchEventType.NodeDeleted && reader.Remaining > 0)
+        {
+            // The listing counts as a read. After a reconnect, the next holder of a lock must still see what the previous one wrote.
+            Watches.DispatchSiblings(watchEvent.Path, GetChildren2Response.Read(ref reader));
+            session.Seen.Answered(zxid);
+        }
+
+        Watches.Dispatch(watchEvent);
     }
 
     private ReplyOutcome Complete(PendingRequest request, in ReplyHeader header, ref JuteReader reader, TimeSpan now)

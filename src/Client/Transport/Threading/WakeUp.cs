@@ -65,6 +65,9 @@ internal sealed class WakeUp : IDisposable
         {
             if (other.Poll(0, SelectMode.SelectRead))
                 return true;
+
+            // A server on this machine may be waiting for this core.
+            Thread.Yield();
         }
 
         return false;

@@ -111,6 +111,8 @@ internal sealed partial class ClientLink : Watcher, ICaller
         var writer = new JuteWriter(Output);
         new ReplyHeader(WellKnownXid.Notification, zxid, ErrorCode.Ok).Write(ref writer);
         new WatcherEvent(type, EventState.SyncConnected, path).Write(ref writer);
+        if (WantsSiblings && type == WatchEventType.NodeDeleted)
+            _replies!.AppendSiblings(this, path, ref writer);
         writer.Flush();
         Output.EndFrame(mark);
         EventBytes += Output.Length - mark;

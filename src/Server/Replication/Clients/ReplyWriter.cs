@@ -15,6 +15,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     private readonly ReplicaStatistics _statistics = context.Statistics;
     private readonly List<ClientLink> _flooded = [];
     private long _eventBudget = long.MaxValue;
+    private bool _isLoneDelete;
 
     /// <summary>Holds a response while the events that must precede it are written.</summary>
     private FrameBuffer Scratch { get; } = new(256);
@@ -122,7 +123,14 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     /// Starts counting the events of one transaction. A transaction can delete thousands of znodes that thousands of clients watch and
     /// cannot stop halfway, so the runtime would see the output too late.
     /// </summary>
-    public void BeginEvents() => _eventBudget = context.Options.MaxEventBytes;
+    public void BeginEvents(TransactionRecord record) => (_eventBudget, _isLoneDelete) = (context.Options.MaxEventBytes, record is DeleteTransaction);
+
+    /// <summary>Extends a delete event as <see cref="SiblingEvents"/> describes. Inside a larger transaction the tree is half changed, so it does not.</summary>
+    public void AppendSiblings(ClientLink link, string path, ref JuteWriter writer)
+    {
+        if (_isLoneDelete)
+            SiblingListing.TryWrite(path, applied.State.Tree, link, ref writer);
+    }
 
     /// <summary>Counts an event of <paramref name="size"/> bytes that a connection has written to its output.</summary>
     public void EventSent(ClientLink link, int size)
@@ -145,7 +153,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     /// <summary>Closes the connections whose events exceeded the limit.</summary>
     public void EndEvents()
     {
-        _eventBudget = long.MaxValue;
+        (_eventBudget, _isLoneDelete) = (long.MaxValue, false);
         if (_flooded.Count == 0)
             return;
 

@@ -25,6 +25,7 @@ internal readonly record struct Proposal(
 internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 {
     private readonly Queue<Proposal> _window = new();
+    private readonly HandoverDetector _handovers = new();
     private PendingChanges _pending = NewPendingChanges(context, applied.State);
 
     /// <summary>The number of proposals that are not applied yet.</summary>
@@ -67,6 +68,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         writer.Flush();
         log.Entries.Add(new LogEntrySpan(zxid, offset, log.Bytes.Length - offset));
         context.Peer.Propose(zxid, log.Bytes.WrittenSpan[offset..]);
+        context.Outbox.JoinsQueue = _handovers.JoinsQueue(record, applied.State.Tree, context.Now);
         int clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset;
         ClientBytes += clientBytes;
         _window.Enqueue(
@@ -82,10 +84,15 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     public bool TryTake(Zxid zxid, out Proposal proposal) =>
         _window.TryPeek(out proposal) && proposal.Transaction.Header.Zxid == zxid && RemoveOldest(proposal);
 
-    /// <summary>Takes the oldest proposal if it is committed and not held up.</summary>
-    public bool TryTakeCommitted(out Proposal proposal) =>
-        _window.TryPeek(out proposal) && proposal.Transaction.Header.Zxid <= context.Peer.LastCommitted
-        && proposal.Link is not { IsBehind: true, Stage: LinkStage.Serving } && RemoveOldest(proposal);
+    /// <summary>On a standalone server, takes the oldest proposal if it is committed and not held up.</summary>
+    public bool TryTakeCommitted(out Proposal proposal)
+    {
+        if (!_window.TryPeek(out proposal) || proposal.Transaction.Header.Zxid > context.Peer.LastCommitted || IsHeldUp)
+            return false;
+
+        _handovers.Committed(proposal.Transaction.Record, context.Now);
+        return RemoveOldest(proposal);
+    }
 
     /// <summary>Drops the pending changes that the tree now contains.</summary>
     public void Settle() => _pending.Settle(applied.LastProcessed);

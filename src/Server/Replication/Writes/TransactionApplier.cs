@@ -17,7 +17,7 @@ internal sealed class TransactionApplier(
         Transaction transaction = proposal.Transaction;
         if (transaction.Record is CloseSessionTransaction)
             ReportEnd(proposal.Link, transaction.Header.SessionId);
-        replies.BeginEvents();
+        replies.BeginEvents(transaction.Record);
         OperationResult result = applied.Apply(transaction);
         replies.EndEvents();
         proposal.Audit?.Report(transaction.Record, result.Error, context.Outbox);

@@ -1,0 +1,11 @@
+namespace Coordination.Protocol;
+
+/// <summary>
+/// An extension that saves the next holder of a lock one round trip. After a connection has sent an <c>exists</c> for <see cref="OptInPath"/>,
+/// a Coordination server may append the parent's <see cref="GetChildren2Response"/> to a delete event. Other servers only answer the read.
+/// </summary>
+internal static class SiblingEvents
+{
+    /// <summary>The path that a client reads to ask for the extension. No znode has to exist there.</summary>
+    public const string OptInPath = "/zookeeper/coordination/sibling-events";
+}

@@ -1,0 +1,42 @@
+using System.Text;
+using Coordination.Protocol;
+using Coordination.Server.Tree;
+
+namespace Coordination.Server.Operations;
+
+/// <summary>The server's side of <see cref="SiblingEvents"/>.</summary>
+internal static class SiblingListing
+{
+    /// <summary>The most children that are listed. With longer listings, the traffic of a queue would grow with the square of its length.</summary>
+    public const int MaxChildren = 64;
+
+    private const int MaxNameBytes = 8192;
+
+    private static readonly byte[] OptInPath = Encoding.UTF8.GetBytes(SiblingEvents.OptInPath);
+
+    public static bool IsOptIn(ReadOnlySpan<byte> path) => path.SequenceEqual(OptInPath);
+
+    /// <summary>Lists the parent of a deleted znode if the caller may read it and owns one of its children, as a waiter for a lock does.</summary>
+    public static void TryWrite(string deleted, DataTree tree, ICaller caller, ref JuteWriter writer)
+    {
+        if (tree.Find(deleted.AsSpan(0, deleted.LastIndexOf('/'))) is not { ChildCount: <= MaxChildren } parent
+            || !AccessControl.Allows(tree.Acls.Get(parent.AclId), Permissions.Read, caller.Identities))
+        {
+            return;
+        }
+
+        bool ownsChild = false;
+        int nameBytes = 0;
+        for (Znode? child = parent.FirstChild; child is not null; child = child.Value.NextSibling)
+        {
+            ownsChild |= child.Value.Stat.EphemeralOwner == caller.SessionId;
+            nameBytes += child.Value.Name.Length;
+        }
+
+        if (!ownsChild || nameBytes > MaxNameBytes)
+            return;
+
+        GetChildrenOperation.WriteNames(parent, long.MaxValue, ref writer);
+        parent.ToWireStat().Write(ref writer);
+    }
+}

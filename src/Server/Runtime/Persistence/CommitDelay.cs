@@ -1,0 +1,63 @@
+using Coordination.Server.Consensus;
+using Coordination.Server.Storage;
+using Coordination.Server.Threading;
+
+namespace Coordination.Server.Runtime.Persistence;
+
+/// <summary>
+/// Lets a busy lock change hands with one fsync instead of two. When the previous holder queues again, the next one is often about to
+/// release, so the create waits for the next write. If that write does not come soon, the delay is tried less and less often.
+/// </summary>
+internal sealed class CommitDelay(MonotonicClock clock)
+{
+    /// <summary>The longest delay in milliseconds. The loop's timer counts whole ones, so a delay that expires has lasted at least one.</summary>
+    public const int MaxDelay = 2;
+
+    private const int MaxSkips = 1024;
+
+    /// <summary>A longer wait costs the create more than the shared fsync saves.</summary>
+    private static readonly TimeSpan Worthwhile = TimeSpan.FromMilliseconds(0.5);
+
+    private byte[]? _delayed;
+    private long _delayedAt;
+    private int _nextSkips = 1;
+    private int _skipsLeft;
+
+    /// <summary>When the delayed entry must be written, in monotonic milliseconds, or <see cref="long.MaxValue"/>.</summary>
+    public long DueAt { get; private set; } = long.MaxValue;
+
+    /// <summary>Turns a batch into the entries to write now: it takes the create out, or puts the delayed one back in front.</summary>
+    /// <param name="batch">The new entries, possibly none.</param>
+    /// <param name="joinsQueue">Whether the last of them queues for a lock that has just changed hands.</param>
+    /// <param name="isStopping">Whether the server is stopping, so that nothing may wait.</param>
+    public void Apply(LogBatch batch, bool joinsQueue, bool isStopping)
+    {
+        if (_delayed is not null)
+        {
+            if (batch.Entries.Count > 0 || isStopping || clock.Milliseconds >= DueAt)
+                EndDelay(batch, _delayed);
+        }
+        else if (joinsQueue && batch.Entries.Count == 1 && !isStopping && !TrySkip())
+        {
+            (_delayed, _delayedAt, DueAt) = (batch[0].ToArray(), clock.Provider.GetTimestamp(), clock.Milliseconds + MaxDelay);
+            batch.Clear();
+        }
+    }
+
+    private bool TrySkip()
+    {
+        if (_skipsLeft == 0)
+            return false;
+
+        _skipsLeft--;
+        return true;
+    }
+
+    private void EndDelay(LogBatch batch, byte[] delayed)
+    {
+        bool wasShort = clock.Provider.GetElapsedTime(_delayedAt) <= Worthwhile;
+        (_skipsLeft, _nextSkips) = wasShort ? (0, 1) : (_nextSkips, Math.Min(_nextSkips * 2, MaxSkips));
+        (_delayed, DueAt) = (null, long.MaxValue);
+        batch.Prepend(LogRecord.ZxidOf(delayed), delayed);
+    }
+}

@@ -1,0 +1,135 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Operations;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Storage;
+using Coordination.Server.Threading;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>A create that queues for a busy lock shares its fsync with the next write.</summary>
+public sealed class CommitDelayTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly CommitDelay _delay;
+    private long _zxid;
+
+    public CommitDelayTests() => _delay = new(new MonotonicClock(_time));
+
+    [Fact]
+    public void Create_is_written_with_the_next_write_and_before_it()
+    {
+        Assert.Empty(Write(entries: 1, joinsQueue: true));
+        Assert.Empty(Write(entries: 0));
+
+        Assert.Equal([1, 2, 3], Write(entries: 2));
+        Assert.Equal(long.MaxValue, _delay.DueAt);
+    }
+
+    [Fact]
+    public void Other_writes_never_wait()
+    {
+        Assert.Equal([1], Write(entries: 1));
+        Assert.Equal([2, 3], Write(entries: 2, joinsQueue: true));
+        Assert.Equal([4], Write(entries: 1, joinsQueue: true, isStopping: true));
+    }
+
+    [Fact]
+    public void Stop_ends_the_delay()
+    {
+        Write(entries: 1, joinsQueue: true);
+
+        Assert.Equal([1], Write(entries: 0, isStopping: true));
+    }
+
+    [Theory]
+    [InlineData(0.2, 1, 10_000)]
+    [InlineData(1.0, 1, 19)]
+    [InlineData(CommitDelay.MaxDelay, 0, 19)]
+    public void Delay_is_rarely_tried_if_no_write_follows_soon(double milliseconds, int following, int delays)
+    {
+        int delayed = 0;
+        for (int i = 0; i < 10_000; i++)
+        {
+            if (Write(entries: 1, joinsQueue: true).Length > 0)
+                continue;
+
+            delayed++;
+            _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+            Assert.Equal(following + 1, Write(following).Length);
+        }
+
+        Assert.Equal(delays, delayed);
+    }
+
+    [Theory]
+    [InlineData("/busy/holder", "/busy/again", CreateMode.Ephemeral, 0, true)]
+    [InlineData("/busy/holder", "/busy/again", CreateMode.Ephemeral, 10, false)]
+    [InlineData("/busy/holder", "/busy/item", CreateMode.Persistent, 0, false)]
+    [InlineData("/busy/holder", "/free/next", CreateMode.Ephemeral, 0, false)]
+    [InlineData("/free/holder", "/free/again", CreateMode.Ephemeral, 0, false)]
+    public void Only_a_create_behind_other_waiters_joins_a_queue(string deleted, string created, CreateMode mode, long later, bool joins)
+    {
+        ReplicaDriver driver = new();
+        TestClient client = driver.Connect();
+        foreach (string path in (string[])["/busy", "/busy/holder", "/busy/waiter", "/free", "/free/holder"])
+            client.Made(path);
+        client.Delete(deleted);
+        RecoveredState afterDelete = driver.Recover();
+        client.Made(created, mode);
+        TransactionRecord[] records = [.. driver.Transactions.Select(static transaction => transaction.Record)];
+        HandoverDetector detector = new();
+
+        detector.Committed(records[^2], now: 100);
+
+        Assert.Equal(joins, detector.JoinsQueue(records[^1], afterDelete.Tree, 100 + later));
+        Assert.False(detector.JoinsQueue(records[^1], afterDelete.Tree, 100 + later));
+    }
+
+    [Fact]
+    public async Task Creates_that_nothing_follows_are_answered_and_survive_a_kill()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        using (RawClient client = await ConnectAsync(server))
+        {
+            await client.CreateAsync("/lock", []);
+            await client.CreateAsync("/lock/waiter", []);
+            await client.CreateAsync("/lock/0", [], CreateMode.Ephemeral);
+            for (int i = 0; i < 20; i++)
+            {
+                await client.CallAsync(OpCode.Delete, new DeleteRequest($"/lock/{i}", -1));
+                Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/lock/{i + 1}", [1], CreateMode.Ephemeral)).Header.Error);
+            }
+        }
+
+        await server.KillAsync();
+        await server.RestartAsync();
+
+        using RawClient reader = await ConnectAsync(server);
+        Assert.Equal([1], await reader.ReadAsync("/lock/20"));
+    }
+
+    private static Task<RawClient> ConnectAsync(EmbeddedServer server) =>
+        RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString), 60_000);
+
+    /// <summary>Passes new entries through the delay, and returns the zxids that are written.</summary>
+    private long[] Write(int entries, bool joinsQueue = false, bool isStopping = false)
+    {
+        LogBatch batch = new();
+        using FrameBuffer bytes = batch.Bytes;
+        for (int i = 0; i < entries; i++)
+        {
+            using FrameBuffer entry = new(64);
+            var writer = new JuteWriter(entry);
+            TransactionCodec.Write(new(new(1, 1, new Zxid(++_zxid), 0), new DeleteTransaction(OpCode.Delete, "/a"), null), ref writer);
+            writer.Flush();
+            batch.Add(new Zxid(_zxid), entry.WrittenSpan);
+        }
+
+        _delay.Apply(batch, joinsQueue, isStopping);
+        Assert.Equal(batch.Entries.Select(static entry => entry.Zxid), batch.Entries.Select((_, index) => LogRecord.ZxidOf(batch[index])));
+        return [.. batch.Entries.Select(static entry => entry.Zxid.Value)];
+    }
+}

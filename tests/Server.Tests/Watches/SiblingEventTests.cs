@@ -1,0 +1,93 @@
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+
+namespace Coordination.Server.Tests.Watches;
+
+/// <summary>Which delete events carry a listing of the parent.</summary>
+public sealed class SiblingEventTests
+{
+    private const string OptInPath = "/zookeeper/coordination/sibling-events";
+    private const string Holder = "/lock/holder";
+
+    private readonly TestClient _holder;
+    private readonly TestClient _waiter;
+
+    public SiblingEventTests()
+    {
+        ReplicaDriver driver = new();
+        (_holder, _waiter) = (driver.Connect(), driver.Connect());
+        _holder.Made("/lock");
+        _holder.Made(Holder, CreateMode.Ephemeral);
+        _waiter.Made("/lock/waiter", CreateMode.Ephemeral);
+        _waiter.GetData(Holder, watch: true);
+    }
+
+    [Fact]
+    public void Waiter_that_asked_gets_what_a_listing_would_return()
+    {
+        Assert.Equal(ErrorCode.NoNode, _waiter.Exists(OptInPath).Error);
+
+        _holder.Delete(Holder);
+
+        GetChildren2Response siblings = NextSiblings()!.Value;
+        Assert.Equal(["waiter"], siblings.Children);
+        Assert.Equal(_waiter.Stat("/lock"), siblings.Stat);
+    }
+
+    [Fact]
+    public void Other_clients_get_the_standard_event()
+    {
+        _holder.Exists(OptInPath);
+
+        _holder.Delete(Holder);
+
+        Assert.Null(NextSiblings());
+    }
+
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("end of the session")]
+    [InlineData("waiter's znode is gone")]
+    [InlineData("parent is not readable")]
+    [InlineData("long name")]
+    public void Listing_is_left_out(string reason)
+    {
+        _waiter.Exists(OptInPath);
+
+        Reply reply = reason switch
+        {
+            "transaction" => _holder.Multi(new MultiOperation(OpCode.Delete, Holder, Version: -1)),
+            "end of the session" => _holder.Call(OpCode.CloseSession, default(EmptyRecord)),
+            "waiter's znode is gone" => _holder.Delete("/lock/waiter"),
+            "long name" => _holder.Create("/lock/" + new string('x', 10_000)),
+            _ => _holder.Call(OpCode.SetAcl, new SetAclRequest("/lock", [new(Permissions.Delete, "world", "anyone")], -1)),
+        };
+        Assert.Equal(ErrorCode.Ok, reply.Error);
+        if (_waiter.Waiting == 0)
+            _holder.Delete(Holder);
+
+        Assert.Null(NextSiblings());
+    }
+
+    [Theory]
+    [InlineData(SiblingListing.MaxChildren, true)]
+    [InlineData(SiblingListing.MaxChildren + 1, false)]
+    public void Only_short_queues_are_listed(int remaining, bool isListed)
+    {
+        _waiter.Exists(OptInPath);
+        for (int i = 1; i < remaining; i++)
+            _holder.Made($"/lock/{i}");
+
+        _holder.Delete(Holder);
+
+        Assert.Equal(isListed ? remaining : null, NextSiblings()?.Children!.Count);
+    }
+
+    private GetChildren2Response? NextSiblings()
+    {
+        var reader = new JuteReader(_waiter.NextFrame());
+        Assert.Equal(WellKnownXid.Notification, ReplyHeader.Read(ref reader).Xid);
+        Assert.Equal(new(WatchEventType.NodeDeleted, EventState.SyncConnected, Holder), WatcherEvent.Read(ref reader));
+        return reader.Remaining == 0 ? null : GetChildren2Response.Read(ref reader);
+    }
+}
