@@ -18,6 +18,9 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
+    /// <summary>How often the names are listed while requests use a configured address instead.</summary>
+    private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
     private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
@@ -38,7 +41,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         ConnectionUnavailableException? outage;
         try
         {
-            (string service, outage) = await lookup.WaitAsync(either.Token);
+            (string service, _, outage) = await lookup.WaitAsync(either.Token);
             if (outage is null)
             {
                 picker = PickerOf(service, address);
@@ -67,11 +70,11 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         if (!lookup.IsCompletedSuccessfully)
             return false;
 
-        (string service, ConnectionUnavailableException? outage) = await lookup;
-        bool hasInstance = PickerOf(service, address).HasCandidates;
+        NameLookup found = await lookup;
+        bool hasInstance = PickerOf(found.Name, address).HasCandidates;
 
         // The service may register later with a different spelling.
-        if (outage is not null || !hasInstance)
+        if (found.Outage is not null || (!hasInstance && time.GetElapsedTime(found.At) >= LookupInterval))
             _names.TryUpdate(target, FindNameAsync(target), lookup);
         return hasInstance;
     }
@@ -105,7 +108,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         try
         {
             IReadOnlyList<string> names = await directory.GetServicesAsync();
-            return new(Match(target.Host) ?? Match(host) ?? host);
+            return new(Match(target.Host) ?? Match(host) ?? host, time.GetTimestamp());
 
             string? Match(string wanted) => names.Contains(wanted)
                 ? wanted
@@ -114,15 +117,15 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         catch (ConnectionUnavailableException e)
         {
             _names.TryRemove(target, out _);
-            return new(host, e);
+            return new(host, time.GetTimestamp(), e);
         }
         catch (CoordinationException)
         {
             // A client can have permission to read a service but not to list all services.
-            return new(host);
+            return new(host, time.GetTimestamp());
         }
     }
 
     /// <summary>An outage is a result, not a fault, because every request may have stopped waiting for the lookup.</summary>
-    private sealed record NameLookup(string Name, ConnectionUnavailableException? Outage = null);
+    private sealed record NameLookup(string Name, long At, ConnectionUnavailableException? Outage = null);
 }

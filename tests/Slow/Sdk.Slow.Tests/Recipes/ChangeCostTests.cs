@@ -61,7 +61,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
     private async Task<(long Single, long Full)> MeasureAsync(string reader, int size)
     {
         ICoordinationClient client = await _world.ConnectAsync();
-        ZnodePath path = $"/size-{size}/members";
+        ZnodePath path = $"/size-{size:D4}/members";
         byte[] data = ServiceInstanceJson.Write(new() { Name = path.Name, Id = "id", Address = "127.0.0.1", Port = 80 });
         await client.CreateAsync(path, options: new() { CreateParents = true });
         await Task.WhenAll(Enumerable.Range(0, size).Select(i => client.CreateAsync(path / Id(i), data).AsTask()));
