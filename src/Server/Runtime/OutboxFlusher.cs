@@ -77,7 +77,9 @@ internal sealed class OutboxFlusher(
         ReplicaOutbox outbox = replica.Outbox;
         ZabOutbox? member = replica.Ensemble?.Outbox;
         LogBatch batch = outbox.Log;
-        _delay?.Apply(batch, outbox.JoinsQueue, isStopping);
+
+        // A stop and a restore both need every proposal in the log's queue.
+        _delay?.Apply(batch, outbox.JoinsQueue, mustWrite: isStopping || dependencies.Restore.IsRestoring);
         bool hasEntries = batch.Entries.Count > 0;
         bool hasOrders = member is { Disk.Count: > 0 };
         bool inPlace = hasEntries && !hasOrders && maySyncInPlace;

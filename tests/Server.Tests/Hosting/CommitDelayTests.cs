@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Configuration;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
@@ -111,6 +112,52 @@ public sealed class CommitDelayTests
         Assert.Equal([1], await reader.ReadAsync("/lock/20"));
     }
 
+    [Fact]
+    public async Task Running_server_commits_the_create_with_the_next_write()
+    {
+        using TempDirectory directory = new();
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());
+        using RawClient other = await server.ConnectAsync();
+        using RawClient previous = await QueueAgainAsync(server);
+
+        Assert.Equal(ErrorCode.NoNode, (await other.CallAsync(OpCode.Exists, new ExistsRequest("/lock/again", false))).Header.Error);
+        RawReply release = await other.CallAsync(OpCode.Delete, new DeleteRequest("/lock/waiter", -1));
+
+        ReplyHeader create = (await previous.ReadReplyAsync())!.Header;
+        Assert.Equal((ErrorCode.Ok, release.Header.Zxid - 1), (create.Error, create.Zxid));
+    }
+
+    [Fact]
+    public async Task Restore_during_a_delay_leaves_a_working_server()
+    {
+        using TempDirectory directory = new();
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());
+        (_, byte[] backup) = await server.Host.SnapshotAsync();
+        using RawClient previous = await QueueAgainAsync(server);
+
+        await server.Host.RestoreAsync(backup);
+
+        // A restored server grants no session for a while, and a stop writes whatever is still delayed.
+        await server.Host.StopAsync(CancellationToken.None);
+        Assert.False(server.Host.Faulted.IsCompleted);
+    }
+
+    /// <summary>Releases a lock that has a waiter and queues again. Returns when the server is delaying the create.</summary>
+    private static async Task<RawClient> QueueAgainAsync(TestServer server)
+    {
+        Assert.SkipUnless(TransportDefault.Kind == TransportKind.Polling, "Only the polling transport delays commits.");
+        RawClient client = await server.ConnectAsync();
+        foreach (string path in (string[])["/lock", "/lock/holder", "/lock/waiter"])
+            await client.CreateAsync(path, []);
+        await client.CallAsync(OpCode.Delete, new DeleteRequest("/lock/holder", -1));
+        await client.SendAsync(OpCode.Create, RawRequests.Create("/lock/again", [], CreateMode.Ephemeral));
+        await Eventually.HoldsAsync(
+            () => server.Host.CallAsync(static (replica, _) => replica.Statistics.Outstanding == 1),
+            TimeSpan.FromMinutes(1),
+            static () => "the create is not waiting");
+        return client;
+    }
+
     private static Task<RawClient> ConnectAsync(EmbeddedServer server) =>
         RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString), 60_000);
 
@@ -131,5 +178,13 @@ public sealed class CommitDelayTests
         _delay.Apply(batch, joinsQueue, isStopping);
         Assert.Equal(batch.Entries.Select(static entry => entry.Zxid), batch.Entries.Select((_, index) => LogRecord.ZxidOf(batch[index])));
         return [.. batch.Entries.Select(static entry => entry.Zxid.Value)];
+    }
+
+    /// <summary>A clock by which no delay ever expires. The server does not know it as a manual clock.</summary>
+    private sealed class StoppedTime : TimeProvider
+    {
+        private readonly long _now = System.GetTimestamp();
+
+        public override long GetTimestamp() => _now;
     }
 }

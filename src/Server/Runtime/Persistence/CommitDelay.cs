@@ -10,7 +10,7 @@ namespace Coordination.Server.Runtime.Persistence;
 /// </summary>
 internal sealed class CommitDelay(MonotonicClock clock)
 {
-    /// <summary>The longest delay in milliseconds. The loop's timer counts whole ones, so a delay that expires has lasted at least one.</summary>
+    /// <summary>When a delay expires, in milliseconds. The loop's timer counts whole ones, so the real time can differ by one.</summary>
     public const int MaxDelay = 2;
 
     private const int MaxSkips = 1024;
@@ -29,15 +29,15 @@ internal sealed class CommitDelay(MonotonicClock clock)
     /// <summary>Turns a batch into the entries to write now: it takes the create out, or puts the delayed one back in front.</summary>
     /// <param name="batch">The new entries, possibly none.</param>
     /// <param name="joinsQueue">Whether the last of them queues for a lock that has just changed hands.</param>
-    /// <param name="isStopping">Whether the server is stopping, so that nothing may wait.</param>
-    public void Apply(LogBatch batch, bool joinsQueue, bool isStopping)
+    /// <param name="mustWrite">Whether nothing may wait.</param>
+    public void Apply(LogBatch batch, bool joinsQueue, bool mustWrite)
     {
         if (_delayed is not null)
         {
-            if (batch.Entries.Count > 0 || isStopping || clock.Milliseconds >= DueAt)
+            if (batch.Entries.Count > 0 || mustWrite || clock.Milliseconds >= DueAt)
                 EndDelay(batch, _delayed);
         }
-        else if (joinsQueue && batch.Entries.Count == 1 && !isStopping && !TrySkip())
+        else if (joinsQueue && batch.Entries.Count == 1 && !mustWrite && !TrySkip())
         {
             (_delayed, _delayedAt, DueAt) = (batch[0].ToArray(), clock.Provider.GetTimestamp(), clock.Milliseconds + MaxDelay);
             batch.Clear();
