@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Testing;
 
@@ -73,13 +74,15 @@ public sealed class MeetingKillTests
     [InlineData(Peer.Curator, false)]
     public async Task Who_stands_still_for_less_than_its_session_lives_counts_at_the_door_and_is_waited_for_inside(Peer stands, bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages);
-        int victim = Array.IndexOf(Languages, stands);
-        (RecipePeer other, RecipePeer still) = (scene[1 - victim], scene[victim]);
+        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages.Single(language => language != stands));
+        await using FaultProxy proxy = scene.StartProxy();
+        (RecipePeer other, RecipePeer still) = (scene[0], await scene.AddAsync(stands, proxy));
 
-        // It has to be waiting when it is stopped: the other languages miss a meeting that is complete before they look.
+        // It must have counted the participants before the others arrive. If it counted three, it would create "ready" after its pause,
+        // and kazoo, which deletes that znode when it starts to leave, would wait for it forever.
+        Task counted = ListingAnsweredAsync(proxy);
         Task<string> stopped = still.AskAsync($"meeting-enter {Path} 3");
-        await UntilInsideAsync(scene.Client, 1);
+        await counted.WaitAsync(Limit);
         Task<string> theirs = other.AskAsync($"meeting-enter {Path} 3");
         await UntilInsideAsync(scene.Client, 2);
 
@@ -97,6 +100,23 @@ public sealed class MeetingKillTests
         Assert.Equal("left", await leaving);
         await left;
         await UntilInsideAsync(scene.Client, 0);
+    }
+
+    private static Task ListingAnsweredAsync(FaultProxy proxy)
+    {
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int listing = 0;
+        proxy.Filter = frame =>
+        {
+            // A response starts with its request's xid.
+            RequestHeader header = RawClient.ReadRecord<RequestHeader>(frame.Body.Span[..RequestHeader.Size]);
+            if (frame.Direction == FrameDirection.ToServer && header.Type is OpCode.GetChildren or OpCode.GetChildren2)
+                Volatile.Write(ref listing, header.Xid);
+            else if (frame.Direction == FrameDirection.ToClient && header.Xid != 0 && header.Xid == Volatile.Read(ref listing))
+                answered.TrySetResult();
+            return FrameVerdict.Forward;
+        };
+        return answered.Task;
     }
 
     private static async Task UntilInsideAsync(CoordinationClient client, int count)

@@ -47,6 +47,14 @@ internal sealed class RecipeScene : IAsyncDisposable
     /// <summary>Another way to the server, which can break.</summary>
     public FaultProxy StartProxy() => FaultProxy.Start(_connectionString);
 
+    /// <summary>Starts another peer, which connects through a proxy.</summary>
+    public async Task<RecipePeer> AddAsync(Peer peer, FaultProxy proxy)
+    {
+        Peers.Require(peer);
+        _peers.Add(await StartAsync(peer, proxy.ConnectionString));
+        return _peers[^1];
+    }
+
     /// <summary>A peer.</summary>
     /// <param name="index">Its place when the scene was set.</param>
     public RecipePeer this[int index] => _peers[index];
@@ -74,8 +82,10 @@ internal sealed class RecipeScene : IAsyncDisposable
         await _server.DisposeAsync();
     }
 
-    private Task<RecipePeer> StartAsync(Peer peer) =>
-        peer == Peer.Curator ? RecipePeer.StartCuratorAsync(_connectionString) : RecipePeer.StartKazooAsync(_connectionString);
+    private Task<RecipePeer> StartAsync(Peer peer) => StartAsync(peer, _connectionString);
+
+    private static Task<RecipePeer> StartAsync(Peer peer, string connectionString) =>
+        peer == Peer.Curator ? RecipePeer.StartCuratorAsync(connectionString) : RecipePeer.StartKazooAsync(connectionString);
 
     private static (IAsyncDisposable Server, string ConnectionString) Described(ApacheServer server) => (server, server.ConnectionString);
 
