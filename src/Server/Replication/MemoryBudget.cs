@@ -11,8 +11,8 @@ namespace Coordination.Server.Replication;
 /// <param name="MaxRequest">The largest request in bytes. No buffer limit is too small for it.</param>
 internal sealed record MemoryBudget(long Limit, int MaxRequest)
 {
-    /// <summary>What the runtime and the smallest buffers need, whatever the limit is.</summary>
-    private const long FixedBytes = 32 << 20;
+    /// <summary>What the runtime and the buffers of a member that loads a snapshot under load need, whatever the limit is.</summary>
+    private const long FixedBytes = 64 << 20;
 
     /// <summary>The limit for the tree.</summary>
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);

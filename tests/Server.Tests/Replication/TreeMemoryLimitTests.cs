@@ -135,7 +135,7 @@ public sealed class TreeMemoryLimitTests
     [Theory]
     [InlineData(0L, long.MaxValue)]
     [InlineData(32L << 20, 4L << 20)]
-    [InlineData(1055L << 20, 341L << 20)]
+    [InlineData(1087L << 20, 341L << 20)]
     public void The_setting_determines_the_limit_of_the_tree(long limit, long tree) =>
         Assert.Equal(tree, new CoordinationServerOptions { MemoryLimit = limit }.MemoryBudget.TreeBytes);
 

@@ -37,12 +37,12 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         using RawClient client = await servers.ConnectAsync(entry);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/lock", [], CreateMode.Ephemeral)).Header.Error);
         int created = await FillAsync(client, size);
-        Assert.InRange((long)created * size, 50 * Megabyte, 60 * Megabyte);
+        Assert.InRange((long)created * size, 40 * Megabyte, 50 * Megabyte);
         foreach (int server in servers.All)
             await servers.LogsAsync(server, "At the limit, writes that grow it are rejected");
         await servers.LogsAsync(leader, "Rejected a write (error -119)");
         Assert.Equal(1, await servers.MonitorAsync(leader, "zk_memory_rejected_writes"));
-        Assert.Equal(160L * 1024 * 1024 / 3, await servers.MonitorAsync(leader, "zk_memory_tree_limit_bytes"));
+        Assert.Equal(128L * 1024 * 1024 / 3, await servers.MonitorAsync(leader, "zk_memory_tree_limit_bytes"));
 
         RawReply confirmation = await client.CallAsync(OpCode.Multi, new MultiRequest([new MultiOperation(OpCode.Check, "/lock")]));
         Assert.Equal(ErrorCode.Ok, confirmation.As<MultiResponse>().Results[0].Error);
@@ -73,7 +73,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         int follower = (leader + 1) % 3;
         using RawClient client = await servers.ConnectAsync(leader);
         await client.CreateAsync("/hot", new byte[Megabyte]);
-        int count = (int)((((long)heapMiB - 36) << 20) / 3 / (size + 160));
+        int count = (int)((((long)heapMiB - 68) << 20) / 3 / (size + 160));
         byte[] value = new byte[size];
         await WriteAllAsync(client, Enumerable.Range(0, count).Select(i => new MultiOperation(OpCode.Create, $"/n{i}", value, Acl.Open)));
 
