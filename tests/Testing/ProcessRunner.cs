@@ -20,7 +20,7 @@ public sealed record ProcessOptions
     public string? Input { get; init; }
 
     /// <summary>After this the program and its children are killed.</summary>
-    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan Timeout { get; init; } = Hang.Limit;
 
     /// <summary>Variables to set on top of the inherited ones; null removes one.</summary>
     public IReadOnlyDictionary<string, string?> Environment { get; init; } = new Dictionary<string, string?>();

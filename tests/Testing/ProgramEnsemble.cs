@@ -19,15 +19,10 @@ public enum MemberKind
 public sealed record ProgramEnsembleOptions
 {
     /// <summary>
-    /// For tests whose raw clients keep one connection and send no pings: a member that stands still for seconds, as on a busy machine, is not given
-    /// up, and sessions outlast what the test does meanwhile. Members that are killed are missed at once all the same.
+    /// Whether timeouts are so long that a busy machine neither deposes a leader nor expires a session. A killed member is still detected at
+    /// once. Turn this off only in a test that waits for one of those timeouts.
     /// </summary>
-    public static IReadOnlyDictionary<string, string> Steady { get; } = new Dictionary<string, string>
-    {
-        ["syncLimit"] = "40",
-        ["coordination.heartbeatTimeout"] = "20000",
-        ["maxSessionTimeout"] = "60000",
-    };
+    public bool Steady { get; init; } = true;
 
     /// <summary>What runs each member; the first has number 1.</summary>
     public IReadOnlyList<MemberKind> Kinds { get; init; } = [MemberKind.Own, MemberKind.Own, MemberKind.Own];
@@ -73,11 +68,9 @@ public sealed record ProgramEnsembleOptions
 /// </summary>
 public sealed class ProgramEnsemble : IAsyncDisposable
 {
-    /// <summary>How long to wait for a leader.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     private readonly TempDirectory _home = new("ensemble-");
     private readonly List<ProgramMember> _members = [];
+    private readonly Random _startOrder = new(ProofSeed.Value);
 
     private ProgramEnsemble(ProgramEnsembleOptions options)
     {
@@ -142,7 +135,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
     public void StartAll()
     {
         ProgramMember[] down = [.. _members.Where(static member => !member.IsRunning)];
-        Random.Shared.Shuffle(down);
+        _startOrder.Shuffle(down);
         Array.ForEach(down, static member => member.Start());
     }
 
@@ -169,7 +162,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
                 leader = index >= 0 && Array.LastIndexOf(modes, "leader") == index ? running[index] : null;
                 return leader is not null && Array.TrueForAll(modes, static mode => mode is "leader" or "follower" or "observer");
             },
-            Patience,
+            Hang.Limit,
             ToString,
             cancellationToken);
         return leader!;

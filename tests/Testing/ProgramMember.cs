@@ -186,6 +186,8 @@ public sealed class ProgramMember
             lines["syncLimit"] = "10";
             lines["maxClientCnxns"] = "0";
             lines["4lw.commands.whitelist"] = "*";
+            if (_options.Steady)
+                (lines["syncLimit"], lines["coordination.heartbeatTimeout"], lines["maxSessionTimeout"]) = ("40", "20000", "60000");
         }
 
         foreach ((string key, string value) in _options.Configuration)

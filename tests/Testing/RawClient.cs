@@ -28,7 +28,7 @@ public sealed class RawClient : IDisposable
             // It may have run out while nobody waited.
             if (_limit.IsCancellationRequested)
                 _limit = new CancellationTokenSource();
-            _limit.CancelAfter(TimeSpan.FromSeconds(30));
+            _limit.CancelAfter(Hang.Limit);
             return _limit.Token;
         }
     }

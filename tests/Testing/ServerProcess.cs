@@ -27,7 +27,6 @@ public record ServerProcessOptions
 /// </summary>
 public abstract class ServerProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
     private readonly TempDirectory _home = new("server-");
     private RunningProcess? _process;
 
@@ -166,7 +165,7 @@ public abstract class ServerProcess : IAsyncDisposable
     private async Task<bool> ServesAsync(RunningProcess process, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(StartTimeout);
+        deadline.CancelAfter(Hang.Limit);
         while (!process.HasExited)
         {
             try

@@ -17,8 +17,6 @@ namespace Coordination.Aspire.Tests;
 /// <summary>The resource of <c>AddCoordination</c> in a real AppHost.</summary>
 public sealed class HostingTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -90,7 +88,7 @@ public sealed class HostingTests
         await using DistributedApplication app = await StartAsync(builder, "zk");
 
         await app.ResourceNotifications.WaitForResourceAsync("blocked", KnownResourceStates.FailedToStart, Cancellation)
-            .WaitAsync(Limit, Cancellation);
+            .WaitAsync(Hang.Limit, Cancellation);
         Assert.Contains($"{port}", await LogAsync(app, blocked), StringComparison.Ordinal);
         await Assert.ThrowsAsync<DistributedApplicationException>(async () => await app.GetConnectionStringAsync("blocked", Cancellation));
 
@@ -109,7 +107,7 @@ public sealed class HostingTests
         builder.AddProject<Projects.Orders>("orders").WithReference(zk).WaitFor(zk);
 
         await using (DistributedApplication app = builder.Build())
-            await app.RunAsync(Cancellation).WaitAsync(Limit, Cancellation);
+            await app.RunAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
 
         using var manifest = JsonDocument.Parse(await File.ReadAllTextAsync(output.Combine("manifest.json"), Cancellation));
         JsonElement resources = manifest.RootElement.GetProperty("resources");
@@ -137,7 +135,7 @@ public sealed class HostingTests
         DistributedApplication app = builder.Build();
         try
         {
-            await app.StartAsync(Cancellation).WaitAsync(Limit, Cancellation);
+            await app.StartAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
             await HealthyAsync(app, resource);
             return app;
         }
@@ -149,7 +147,7 @@ public sealed class HostingTests
     }
 
     private static Task<ResourceEvent> HealthyAsync(DistributedApplication app, string resource) =>
-        app.ResourceNotifications.WaitForResourceHealthyAsync(resource, Cancellation).WaitAsync(Limit, Cancellation);
+        app.ResourceNotifications.WaitForResourceHealthyAsync(resource, Cancellation).WaitAsync(Hang.Limit, Cancellation);
 
     private static string? StateOf(DistributedApplication app, string resource) =>
         app.ResourceNotifications.TryGetCurrentState(resource, out ResourceEvent? current) ? current.Snapshot.State?.Text : null;
@@ -163,7 +161,7 @@ public sealed class HostingTests
     }
 
     private static CoordinationClient NewClient(string servers) =>
-        new(new CoordinationOptions { ConnectionString = servers, SessionTimeout = TimeSpan.FromMinutes(1), OperationTimeout = Limit });
+        new(new CoordinationOptions { ConnectionString = servers, SessionTimeout = TimeSpan.FromMinutes(1), OperationTimeout = Hang.Limit });
 
     /// <summary>Creates the temporary directory of an AppHost that started an hour ago.</summary>
     private static string OwnedDirectory()

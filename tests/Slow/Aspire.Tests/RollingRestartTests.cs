@@ -19,7 +19,6 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 {
     private const int Replicas = 2;
     private const int Callers = 4;
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly int Rounds = ProofScale.Of(1, 1, 5);
 
     private readonly ConcurrentQueue<string> _failures = new();
@@ -38,8 +37,8 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(Cancellation);
         builder.Services.AddLogging(static logging => logging.ClearProviders());
         await using DistributedApplication app = await builder.BuildAsync(Cancellation);
-        await app.StartAsync(Cancellation).WaitAsync(Limit, Cancellation);
-        await app.ResourceNotifications.WaitForResourceHealthyAsync("gateway", Cancellation).WaitAsync(Limit, Cancellation);
+        await app.StartAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("gateway", Cancellation).WaitAsync(Hang.Limit, Cancellation);
         await RegisteredAsync((await app.GetConnectionStringAsync("zk", Cancellation))!);
         using var gateway = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = app.GetEndpoint("gateway") };
 
@@ -66,11 +65,11 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 
     private static async Task RegisteredAsync(string servers)
     {
-        await using CoordinationClient client = new(new CoordinationOptions { ConnectionString = servers, OperationTimeout = Limit });
+        await using CoordinationClient client = new(new CoordinationOptions { ConnectionString = servers, OperationTimeout = Hang.Limit });
         IServiceDirectory directory = client.CreateServiceDirectory();
         await Eventually.HoldsAsync(
             async () => (await directory.GetInstancesAsync("stock")).Count + (await directory.GetInstancesAsync("orders")).Count == 2 * Replicas,
-            Limit,
+            Hang.Limit,
             static () => "all replicas register",
             Cancellation);
     }
@@ -84,7 +83,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         for (int i = 0; i < Replicas * Rounds; i++)
         {
             ExecuteCommandResult result = await app.ResourceCommands
-                .ExecuteCommandAsync(replicas[i % Replicas], KnownResourceCommands.RestartCommand, Cancellation).WaitAsync(Limit, Cancellation);
+                .ExecuteCommandAsync(replicas[i % Replicas], KnownResourceCommands.RestartCommand, Cancellation).WaitAsync(Hang.Limit, Cancellation);
             Assert.True(result.Success, result.Message);
             await AnsweredAsync(Replicas + i + 1, hops);
         }
@@ -92,7 +91,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 
     private Task AnsweredAsync(int processes, params string[] hops) => Eventually.HoldsAsync(
         () => hops.All(hop => _answered.Keys.Count(key => key.Hop == hop) >= processes),
-        Limit,
+        Hang.Limit,
         () => $"{processes} processes answer on {string.Join(" and ", hops)}. Answered: {string.Join(", ", _answered.Keys)}. "
             + $"First failure: {_failures.FirstOrDefault() ?? _startupFailures.FirstOrDefault()}",
         Cancellation);

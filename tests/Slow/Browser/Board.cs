@@ -11,8 +11,6 @@ internal sealed class Board : IAsyncDisposable
     public const string HoldsLock = "Held by this instance";
     public const string WaitsForLock = "This instance is waiting";
 
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
-
     // These processes run for a few seconds and share the cores, so recompiling hot code, server GC and spinning only cost time.
     private static readonly ProcessOptions Options = new()
     {
@@ -66,7 +64,7 @@ internal sealed class Board : IAsyncDisposable
                 elected = boards.ElementAtOrDefault(Array.IndexOf(badges, Elected));
                 return elected is not null;
             },
-            StartTimeout,
+            Hang.Limit,
             static () => "No instance was elected.");
         return elected!;
     }
@@ -103,7 +101,7 @@ internal sealed class Board : IAsyncDisposable
         RunningProcess process = RunningProcess.Start("dotnet", [Assembly(), "--urls", "http://127.0.0.1:0", .. arguments], Options);
         try
         {
-            string line = await process.WaitForLineAsync(text => text.StartsWith("LiveBoard:", StringComparison.Ordinal), StartTimeout);
+            string line = await process.WaitForLineAsync(text => text.StartsWith("LiveBoard:", StringComparison.Ordinal), Hang.Limit);
             string[] words = line.Split(' ');
             await page.GotoAsync(words[1]);
             return new Board(process, words[^1], page);

@@ -30,7 +30,7 @@ public sealed class LostReplyTests(Chromium chromium)
             countedAgain.TrySetResult();
             return FrameVerdict.Forward;
         };
-        await countedAgain.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await countedAgain.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         await standby.SeesAsync("leader", leader.Name);
     }
 

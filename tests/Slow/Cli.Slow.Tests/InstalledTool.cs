@@ -5,8 +5,6 @@ namespace Coordination.Cli.Slow.Tests;
 /// <summary>The tool, packed into a local feed and installed with <c>dotnet tool install</c> in a folder outside the checkout.</summary>
 internal sealed class InstalledTool : IAsyncDisposable
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     private readonly TempDirectory _directory = new();
     private readonly List<RunningProcess> _started = [];
 
@@ -16,7 +14,7 @@ internal sealed class InstalledTool : IAsyncDisposable
 
     private string Program => PathOf("tools/coordination");
 
-    private ProcessOptions Options => new() { WorkingDirectory = _directory.Path, Environment = Variables, Timeout = Limit };
+    private ProcessOptions Options => new() { WorkingDirectory = _directory.Path, Environment = Variables, Timeout = Hang.Limit };
 
     public string PathOf(string name) => _directory.Combine(name);
 

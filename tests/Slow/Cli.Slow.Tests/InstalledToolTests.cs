@@ -42,7 +42,7 @@ public sealed class InstalledToolTests
         tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
         await Eventually.HoldsAsync(
             async () => (await tool.RunAsync("status")).ExitCode == ExitCodes.Success,
-            InstalledTool.Limit, () => string.Join('\n', members.Select(static member => member.Output + member.Error)), Cancellation);
+            Hang.Limit, () => string.Join('\n', members.Select(static member => member.Output + member.Error)), Cancellation);
         tool.Variables["COORDINATION_CONNECT_TIMEOUT"] = "1m";
     }
 
@@ -69,7 +69,7 @@ public sealed class InstalledToolTests
 
         await tool.SucceedAsync("config", "import", "appsettings.json");
 
-        Prices received = await changed.WaitAsync(InstalledTool.Limit, Cancellation);
+        Prices received = await changed.WaitAsync(Hang.Limit, Cancellation);
         Assert.Equal((21, "€"), (received.Vat, received.Currency));
     }
 
@@ -80,15 +80,15 @@ public sealed class InstalledToolTests
             "lock", "migrations", "--session-timeout", "40s", "--",
             "sh", "-c", $"echo start {name} >> order; echo $COORDINATION_FENCING_TOKEN; cat; echo end {name} >> order");
         RunningProcess first = Start("first");
-        long firstToken = long.Parse(await first.WaitForLineAsync(static line => line.Length > 0, InstalledTool.Limit, Cancellation));
+        long firstToken = long.Parse(await first.WaitForLineAsync(static line => line.Length > 0, Hang.Limit, Cancellation));
         RunningProcess second = Start("second");
         second.CloseInput();
         await Eventually.HoldsAsync(
             async () => (await tool.SucceedAsync("ls", "/locks/migrations")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length == 2,
-            InstalledTool.Limit, () => second.Error, Cancellation);
+            Hang.Limit, () => second.Error, Cancellation);
 
         first.CloseInput();
-        await Task.WhenAll(first.WaitForExitAsync(Cancellation), second.WaitForExitAsync(Cancellation)).WaitAsync(InstalledTool.Limit, Cancellation);
+        await Task.WhenAll(first.WaitForExitAsync(Cancellation), second.WaitForExitAsync(Cancellation)).WaitAsync(Hang.Limit, Cancellation);
 
         Assert.Equal((0, 0), (first.ExitCode, second.ExitCode));
         Assert.Equal(["start first", "end first", "start second", "end second"], await File.ReadAllLinesAsync(tool.PathOf("order"), Cancellation));
@@ -113,7 +113,7 @@ public sealed class InstalledToolTests
         try
         {
             await Eventually.HoldsAsync(
-                () => !orders.IsEmpty && DateTimeOffset.UtcNow > complete.AddSeconds(1.1), InstalledTool.Limit, static () => "no load", Cancellation);
+                () => !orders.IsEmpty && DateTimeOffset.UtcNow > complete.AddSeconds(1.1), Hang.Limit, static () => "no load", Cancellation);
             DateTimeOffset mistake = DateTimeOffset.UtcNow;
             await tool.SucceedAsync("rm", "-r", "/catalog", "--yes");
             Assert.Equal(ExitCodes.NotFound, (await tool.RunAsync("ls", "/catalog")).ExitCode);

@@ -46,7 +46,7 @@ public sealed partial class AuditLogComparisonTests
         await Eventually.HoldsAsync(
             () => Output().Contains("OrExpire\tznode=/a/e0000000001\tresult=success", StringComparison.Ordinal)
                 && Output().Contains("operation=serverStart", StringComparison.Ordinal),
-            TimeSpan.FromMinutes(1), Output, Cancellation);
+            Hang.Limit, Output, Cancellation);
 
         // Apache lists a client's identities in no fixed order, and logs its start on another thread than the requests.
         return

@@ -9,8 +9,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Curator shares znodes with our recipes, both ways, on Apache's server and on ours.</summary>
 public sealed class CuratorTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -43,7 +41,7 @@ public sealed class CuratorTests
         Assert.False(second.IsCompleted);
         await java.WriteInputAsync("\n");
 
-        await using LeaderTerm term = await second.WaitAsync(Limit);
+        await using LeaderTerm term = await second.WaitAsync(Hang.Limit);
         Assert.True(await term.ConfirmAsync());
     }
 
@@ -64,7 +62,7 @@ public sealed class CuratorTests
             Payload = ServicePayload.FromText("from .NET"),
             UriSpec = UriSpec.Parse("{scheme}://{address}:{port}"),
         });
-        await ours.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Limit).ToTask();
+        await ours.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 
         await using RunningProcess query = Curator(server, "query", "/services", "stock");
         await Exclusion.HearAsync(query, "found stock dotnet 10.0.0.1 80 DYNAMIC http://10.0.0.1:80 from .NET");
@@ -91,13 +89,13 @@ public sealed class CuratorTests
 
         Assert.True(await ours.RequestReleaseAsync());
         await Exclusion.HearAsync(java, "asked");
-        await using IDistributedLockHandle handle = await ours.AcquireAsync(Limit);
+        await using IDistributedLockHandle handle = await ours.AcquireAsync(Hang.Limit);
         CancellationToken asked = handle.ReleaseRequestedToken;
         Assert.False(asked.IsCancellationRequested);
         await java.WriteInputAsync("\n");
 
         await Exclusion.HearAsync(java, "done");
-        await Eventually.HoldsAsync(() => asked.IsCancellationRequested, Limit, static () => "our holder has heard Curator's request");
+        await Eventually.HoldsAsync(() => asked.IsCancellationRequested, Hang.Limit, static () => "our holder has heard Curator's request");
     }
 
     private static RunningProcess Curator(PeerServer server, params string[] arguments) => Java(server, "CuratorPeer", arguments);

@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>A lock of ours and one of a foreign program, which tells its steps as lines and goes on at a line.</summary>
 internal static class Exclusion
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     /// <summary>Holds a lock of ours and a peer's against each other.</summary>
     /// <param name="server">Where.</param>
     /// <param name="path">The lock.</param>
@@ -27,7 +25,7 @@ internal static class Exclusion
     public static async Task IsMutualAsync(
         PeerServer server, string path, Func<TimeSpan, Task<IDistributedLockHandle?>> acquireAsync, Func<RunningProcess> startPeer)
     {
-        IDistributedLockHandle held = (await acquireAsync(Limit))!;
+        IDistributedLockHandle held = (await acquireAsync(Hang.Limit))!;
         await using RunningProcess peer = startPeer();
         await HearAsync(peer, "at-once false");
         await BothQueueAsync(server, path);
@@ -36,12 +34,12 @@ internal static class Exclusion
         await held.DisposeAsync();
         await HearAsync(peer, "acquired");
         Assert.Null(await acquireAsync(TimeSpan.Zero));
-        Task<IDistributedLockHandle?> waiting = acquireAsync(Limit);
+        Task<IDistributedLockHandle?> waiting = acquireAsync(Hang.Limit);
         await BothQueueAsync(server, path);
         Assert.False(waiting.IsCompleted);
         await peer.WriteInputAsync("\n");
 
-        await using IDistributedLockHandle? handle = await waiting.WaitAsync(Limit);
+        await using IDistributedLockHandle? handle = await waiting.WaitAsync(Hang.Limit);
         Assert.True(await handle!.ConfirmAsync());
     }
 
@@ -50,7 +48,7 @@ internal static class Exclusion
     /// <param name="line">The line.</param>
     /// <returns>The whole line.</returns>
     public static Task<string> HearAsync(RunningProcess peer, string line) =>
-        peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Limit, TestContext.Current.CancellationToken);
+        peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
 
     /// <summary>Waits until two contenders are in a queue.</summary>
     /// <param name="server">Where.</param>
@@ -58,7 +56,7 @@ internal static class Exclusion
     /// <returns>A task.</returns>
     public static async Task BothQueueAsync(PeerServer server, string path)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await foreach (ChildrenView view in server.Client.WatchChildrenAsync(path, limit.Token))
         {
             if (view.Current is { Names.Count: 2 })

@@ -37,7 +37,7 @@ public sealed class KerberosServerTests
                 "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", .. options.SystemProperties.Select(static pair => $"-D{pair.Key}={pair.Value}"),
                 .. JavaProgram.Arguments("KerberosClients", Peers.ZooKeeperClassPath), $"{server.Port}",
             ],
-            new ProcessOptions { Timeout = TimeSpan.FromMinutes(3) },
+            new ProcessOptions { Timeout = Hang.Limit },
             Cancellation);
 
         const string expected = """
@@ -111,7 +111,7 @@ public sealed class KerberosServerTests
         string shown = await server.AskAsync("conf", Cancellation) + await server.AskAsync("envi", Cancellation)
             + await server.AskAsync("mntr", Cancellation);
         RunningProcess process = server.Process;
-        Assert.True(await process.StopAsync(TimeSpan.FromMinutes(1)));
+        Assert.True(await process.StopAsync(Hang.Limit));
         shown += process.Output + process.Error;
 
         // An entry of a key table ends with the key and a four-byte version.

@@ -33,7 +33,7 @@ public sealed class KillTests
     public async Task Every_acknowledged_write_is_there_in_order_after_a_kill()
     {
         int rounds = ProofScale.Of("COORDINATION_KILL_ROUNDS", quick: 5, middle: 6, full: 500);
-        int seed = Random.Shared.Next();
+        int seed = ProofSeed.Value;
         var random = new Random(seed);
 
         await using OwnServer server = await OwnServer.StartAsync(new ServerProcessOptions { SystemProperties = Settings }, TestContext.Current.CancellationToken);

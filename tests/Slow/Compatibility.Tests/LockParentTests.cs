@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>The SDK deletes its empty lock parents on Apache's server, whose own check runs only once a minute, beside Curator and kazoo.</summary>
 public sealed class LockParentTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
     [Fact]
     public async Task Curator_and_kazoo_share_locks_whose_parents_come_and_go()
     {
@@ -52,5 +50,5 @@ public sealed class LockParentTests
     }
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>
-        Eventually.HoldsAsync(condition, Limit, static () => "the znodes did not reach the expected state");
+        Eventually.HoldsAsync(condition, Hang.Limit, static () => "the znodes did not reach the expected state");
 }

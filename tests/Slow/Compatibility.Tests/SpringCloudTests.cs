@@ -8,8 +8,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Curator's classes, used as Spring Cloud Zookeeper uses them, get a URI for a registration that has no template.</summary>
 public sealed class SpringCloudTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     [Fact]
     public async Task Default_registrations_have_a_URI_in_Java()
     {
@@ -21,7 +19,7 @@ public sealed class SpringCloudTests
         await using IServiceRegistration secure = server.Client.RegisterService(instance with { Id = "secure", SslPort = 443 });
         await using IServiceRegistration v6 = server.Client.RegisterService(instance with { Id = "v6", Address = "fe80::1%eth0" });
         foreach (IServiceRegistration registration in (IServiceRegistration[])[plain, secure, v6])
-            await registration.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Limit).ToTask();
+            await registration.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 
         ProcessResult java = await ProcessRunner.RunAsync(
             Peers.Java,
@@ -29,7 +27,7 @@ public sealed class SpringCloudTests
                 "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 .. JavaProgram.Arguments("SpringReader", Peers.CuratorClassPath), server.ConnectionString, "stock",
             ],
-            new() { Timeout = Limit });
+            new() { Timeout = Hang.Limit });
 
         Assert.True(java.ExitCode == 0, java.Everything);
         Assert.Equal(

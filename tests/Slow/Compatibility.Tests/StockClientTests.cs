@@ -5,8 +5,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Stock clients do not notice that the server is ours. The same scripts run against Apache's, which proves the scripts.</summary>
 public sealed class StockClientTests
 {
-    private static readonly ProcessOptions Patience = new() { Timeout = TimeSpan.FromMinutes(3) };
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -16,7 +14,7 @@ public sealed class StockClientTests
     {
         Peers.Require(Peer.Kazoo);
         await using ServerProcess server = await StartAsync(own);
-        ProcessResult result = await ProcessRunner.RunAsync(Peers.Python, [Script("kazoo_session.py"), server.ConnectionString], Patience, Cancellation);
+        ProcessResult result = await ProcessRunner.RunAsync(Peers.Python, [Script("kazoo_session.py"), server.ConnectionString], new ProcessOptions(), Cancellation);
         Assert.True(result.ExitCode == 0, result.Everything);
         Assert.EndsWith("done\n", result.Output, StringComparison.Ordinal);
     }
@@ -95,7 +93,7 @@ public sealed class StockClientTests
     {
         await shell.WriteInputAsync(command);
         foreach (string answer in answers)
-            await shell.WaitForTextAsync(answer, Patience.Timeout, Cancellation);
+            await shell.WaitForTextAsync(answer, Hang.Limit, Cancellation);
     }
 
     internal static async Task<string> ShellAsync(ServerProcess server, params string[] commands)
@@ -103,7 +101,7 @@ public sealed class StockClientTests
         ProcessResult result = await ProcessRunner.RunAsync(
             Peers.ZkCli,
             ["-server", server.ConnectionString],
-            Patience with { Input = string.Join('\n', commands) + "\nquit\n" },
+            new ProcessOptions { Input = string.Join('\n', commands) + "\nquit\n" },
             Cancellation);
         return $"{result.Output}{result.Error}";
     }

@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Stock clients come through TLS with certificates of their own, set up as their manuals say.</summary>
 public sealed class TlsClientTests : IDisposable
 {
-    private static readonly ProcessOptions Patience = new() { Timeout = TimeSpan.FromMinutes(3) };
-
     private readonly TempDirectory _directory = new();
     private readonly TestAuthority _authority = new();
     private readonly int _port = LoopbackPort.Free();
@@ -34,7 +32,7 @@ public sealed class TlsClientTests : IDisposable
                 Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_tls.py"), $"localhost:{_port}", Written("c.pem", client.ExportCertificatePem()),
                 Written("c.key", key.ExportPkcs8PrivateKeyPem()), Written("ca.pem", _authority.Root.ExportCertificatePem()), "CN=kazoo,O=Example",
             ],
-            Patience,
+            new ProcessOptions(),
             Cancellation);
         Assert.True(result.ExitCode == 0, result.Everything);
         Assert.EndsWith("done\n", result.Output, StringComparison.Ordinal);
@@ -62,7 +60,7 @@ public sealed class TlsClientTests : IDisposable
                 "-cp", string.Join(':', netty.Select(static name => $"{jars}/{name}.jar").Prepend(Peers.ZooKeeperClassPath)),
                 "org.apache.zookeeper.ZooKeeperMain", "-server", $"localhost:{_port}",
             ],
-            Patience with { Input = "create /tls data auth::cdrwa\ngetAcl /tls\nwhoami\nget /tls\nquit\n" },
+            new ProcessOptions { Input = "create /tls data auth::cdrwa\ngetAcl /tls\nwhoami\nget /tls\nquit\n" },
             Cancellation);
         string output = $"{result.Output}{result.Error}";
         Assert.All(

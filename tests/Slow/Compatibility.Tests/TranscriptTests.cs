@@ -5,10 +5,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>The shells of Apache's clients print the same over our server as over Apache's, for every command they have.</summary>
 public sealed class TranscriptTests
 {
-    private static readonly ProcessOptions Patience = new() { Timeout = TimeSpan.FromMinutes(3) };
-
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     /// <summary>Every command of the shell with every option it has, well used and not. SERVER stands for the address, FILE for a file of members.</summary>
     private static readonly string[] ShellCommands =
     [
@@ -87,7 +83,7 @@ public sealed class TranscriptTests
         ProcessResult result = await ProcessRunner.RunAsync(
             Peers.ZkCli,
             ["-server", server.ConnectionString],
-            Patience with
+            new ProcessOptions
             {
                 Input = string.Join('\n', ShellCommands).Replace("SERVER", server.ConnectionString, StringComparison.Ordinal)
                     .Replace("FILE", Path.Combine(AppContext.BaseDirectory, "Clients", "members.cfg"), StringComparison.Ordinal) + "\n",
@@ -108,13 +104,13 @@ public sealed class TranscriptTests
     {
         await using ServerProcess server = await StartAsync(own);
         await using RunningProcess shell = RunningProcess.Start(Peers.CClient, [server.ConnectionString]);
-        await shell.WaitForTextAsync("Got a new session id", Limit, Cancellation);
+        await shell.WaitForTextAsync("Got a new session id", Hang.Limit, Cancellation);
         List<string> transcript = [];
         int from = shell.Error.Length;
         for (int i = 0; i < CommandsOfC.Length; i++)
         {
             await shell.WriteInputAsync($"{CommandsOfC[i]}\ncreate /none/fence{i}\n");
-            await shell.WaitForTextAsync($"[/none/fence{i}]: rc = -101", Limit, Cancellation);
+            await shell.WaitForTextAsync($"[/none/fence{i}]: rc = -101", Hang.Limit, Cancellation);
             string output = shell.Error;
             int end = output.LastIndexOf('\n') + 1;
             IEnumerable<string> lines = Transcript.Normalize(output[from..end], server.Port).Split('\n')

@@ -14,9 +14,6 @@ namespace Coordination.Integrations.Slow.Tests;
 /// <summary>Real silos in their own processes, and a real Orleans client.</summary>
 public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<ServerFixture>, IAsyncDisposable
 {
-    // Three processes compile Orleans at once, on a machine that runs other tests too.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
     private readonly List<RunningProcess> _silos = [];
 
     [Fact]
@@ -26,7 +23,7 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
         RunningProcess leaver = StartSilo("leaver", "--Orleans:Clustering:ProviderType=Coordination");
         RunningProcess survivor = StartSilo("survivor");
         using IHost host = BuildClient(new() { ["Orleans:Clustering:ConnectionString"] = fixture.Server.ConnectionString });
-        await Task.WhenAll(_silos.Select(static silo => silo.WaitForTextAsync("Silo started", Patience)));
+        await Task.WhenAll(_silos.Select(static silo => silo.WaitForTextAsync("Silo started", Hang.Limit)));
         await host.StartAsync();
         IClusterClient cluster = host.Services.GetRequiredService<IClusterClient>();
         IGatewayListProvider gateways = host.Services.GetRequiredService<IGatewayListProvider>();
@@ -94,12 +91,12 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
                 failure = await Record.ExceptionAsync(async () => processId = await cluster.GetGrain<ILocationGrain>(grain).GetProcessIdAsync());
                 return failure is null;
             },
-            Patience,
+            Hang.Limit,
             () => $"{failure}\n{Logs()}");
         return processId;
     }
 
-    private Task UntilAsync(Func<Task<bool>> condition) => Eventually.HoldsAsync(condition, Patience, Logs);
+    private Task UntilAsync(Func<Task<bool>> condition) => Eventually.HoldsAsync(condition, Hang.Limit, Logs);
 
     private string Logs() => string.Join('\n', _silos.Select(static silo => $"Silo {silo.Id}:\n{silo.Output}{silo.Error}"));
 

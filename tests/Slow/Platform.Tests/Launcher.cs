@@ -27,8 +27,6 @@ public enum Target
 /// <summary>Starts applications on each target. All tests share one Wine prefix, which takes several seconds to create.</summary>
 public sealed class Launcher : IAsyncDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
-
     private readonly TempDirectory _directory = new();
     private readonly WinePrefix _wine = new();
     private readonly Lock _gate = new();
@@ -68,7 +66,7 @@ public sealed class Launcher : IAsyncDisposable
     {
         await using RunningProcess probe = await StartAsync(target, Application.Probe, arguments);
         probe.CloseInput();
-        await probe.WaitForExitAsync().WaitAsync(Timeout);
+        await probe.WaitForExitAsync().WaitAsync(Hang.Limit);
         Assert.True(probe.ExitCode == exitCode, $"Exit code {probe.ExitCode}, expected {exitCode}.\n{probe.Output}\n{probe.Error}");
         return probe.Output.ReplaceLineEndings("\n").TrimEnd();
     }

@@ -25,7 +25,7 @@ public sealed class LiveBoardTests(Launcher launcher)
 
         await using RunningProcess second = await launcher.StartAsync(target, Application.LiveBoard, arguments);
         using HttpClient again = await ConnectAsync(second);
-        using CancellationTokenSource timeout = new(Launcher.Timeout);
+        using CancellationTokenSource timeout = new(Hang.Limit);
         using StreamReader events = new(await again.GetStreamAsync("/api/board", timeout.Token));
         string? line;
         do
@@ -36,7 +36,7 @@ public sealed class LiveBoardTests(Launcher launcher)
 
     private static async Task<HttpClient> ConnectAsync(RunningProcess board)
     {
-        string line = await board.WaitForLineAsync(static line => line.Split(' ') is ["LiveBoard:", ..], Launcher.Timeout);
+        string line = await board.WaitForLineAsync(static line => line.Split(' ') is ["LiveBoard:", ..], Hang.Limit);
         return new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(line.Split(' ')[1]) };
     }
 }

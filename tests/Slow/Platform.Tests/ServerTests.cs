@@ -21,7 +21,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
         string data = Launcher.PathOn(first, _directory.Path);
         await using (RunningProcess owner = await launcher.StartAsync(first, Application.Probe, "serve", data))
         {
-            string line = await owner.WaitForLineAsync(static line => line.Contains("serving", StringComparison.Ordinal), Launcher.Timeout);
+            string line = await owner.WaitForLineAsync(static line => line.Contains("serving", StringComparison.Ordinal), Hang.Limit);
             string process = line["serving: ".Length..line.IndexOf(',', StringComparison.Ordinal)];
 
             Assert.Contains($"in use by {process},", await launcher.RunAsync(second, Refused, "serve", data), StringComparison.Ordinal);
@@ -40,14 +40,14 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
         string file = _directory.Combine("coordination.lock");
         await using (RunningProcess released = RunningProcess.Start("flock", [file, "sh", "-c", "echo locked; cat"]))
         {
-            await released.WaitForTextAsync("locked", Launcher.Timeout);
+            await released.WaitForTextAsync("locked", Hang.Limit);
             await launcher.RunAsync(target, Refused, "serve", _directory.Path);
             released.CloseInput();
             await released.WaitForExitAsync();
         }
 
         await using RunningProcess server = await launcher.StartAsync(target, Application.Probe, "serve", _directory.Path);
-        await server.WaitForTextAsync("serving", Launcher.Timeout);
+        await server.WaitForTextAsync("serving", Hang.Limit);
         Assert.Equal(1, (await ProcessRunner.RunAsync("flock", ["--nonblock", "--shared", file, "true"])).ExitCode);
     }
 
@@ -72,7 +72,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
         string[] strace = [Peers.Strace, "--follow-forks", "--seccomp-bpf", "--decode-fds", "--trace=fsync"];
         await using RunningProcess probe = wine.Start(Application.Probe, ["serve", WinePrefix.WindowsPath(_directory.Path)], strace);
         probe.CloseInput();
-        await probe.WaitForExitAsync().WaitAsync(Launcher.Timeout);
+        await probe.WaitForExitAsync().WaitAsync(Hang.Limit);
 
         Assert.Matches(@"(?s)fsync\(\d+<[^>]*/tmp-log\.1>.*fsync\(\d+<[^>]*/version-2>", probe.Error);
     }

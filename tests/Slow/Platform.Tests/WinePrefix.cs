@@ -46,7 +46,7 @@ public sealed class WinePrefix : IAsyncDisposable
         ProcessOptions setup = new()
         {
             Environment = new Dictionary<string, string?>(_environment) { ["WINEDLLOVERRIDES"] = "mscoree,mshtml,winemenubuilder.exe=" },
-            Timeout = TimeSpan.FromMinutes(3),
+            Timeout = Hang.Limit,
         };
         await ProcessRunner.CheckAsync(Peers.Wine, ["reg", "add", @"HKCU\Software\Wine", "/v", "Version", "/d", "win10", "/f"], setup);
     }

@@ -24,7 +24,6 @@ public sealed class CutOffServerTests
     /// <summary>How often holders are set up that all still hold when the network is cut.</summary>
     private const int MostScenes = 5;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(60);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -44,6 +43,7 @@ public sealed class CutOffServerTests
             {
                 Kinds = [kind, kind, kind],
                 Network = network,
+                Steady = false,
                 TickTime = TickTime,
                 Configuration = new Dictionary<string, string>
                 {
@@ -66,9 +66,9 @@ public sealed class CutOffServerTests
         if (leads)
             await network.BreakWithAsync(home.Id);
 
-        TimeSpan[] acquired = await Task.WhenAll(scene.Rivals).WaitAsync(Patience, Cancellation);
-        await scene.NaiveRival.WaitAsync(Patience, Cancellation);
-        await scene.Naive.AnswerAsync(Cancellation).WaitAsync(Patience, Cancellation);
+        TimeSpan[] acquired = await Task.WhenAll(scene.Rivals).WaitAsync(Hang.Limit, Cancellation);
+        await scene.NaiveRival.WaitAsync(Hang.Limit, Cancellation);
+        await scene.Naive.AnswerAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         bool naiveBelieved = scene.Naive.SafeFor > TimeSpan.Zero;
 
         // Too late is a violation; how much too late is worth knowing.
@@ -99,9 +99,9 @@ public sealed class CutOffServerTests
         }
     }
 
-    private static async Task<Held> HoldAsync(string server, ZnodePath path, bool isTerm)
+    private static async Task<Held> HoldAsync(string server, ZnodePath path, bool isTerm, TimeSpan sessionTimeout)
     {
-        CoordinationClient client = await Clients.ConnectAsync(server, TimeSpan.FromSeconds(2 + (2 * Random.Shared.NextDouble())), Cancellation);
+        CoordinationClient client = await Clients.ConnectAsync(server, sessionTimeout, Cancellation);
         IFenced hold = isTerm
             ? await client.CreateLeaderLatch(path).WaitForLeadershipAsync(Cancellation)
             : await client.CreateLock(path).AcquireAsync(cancellationToken: Cancellation);
@@ -136,11 +136,13 @@ public sealed class CutOffServerTests
 
         public static async Task<Scene> SetAsync(CoordinationClient rival, string server, int number)
         {
+            Random random = new(ProofSeed.Value + number);
             ZnodePath naivePath = $"/naive-{number}";
             await rival.CreateAsync(naivePath, cancellationToken: Cancellation);
             NaiveHolder naive = await NaiveHolder.AcquireAsync(server, naivePath, TimeSpan.FromSeconds(4));
             Held[] held = await Task.WhenAll(Enumerable.Range(0, ProofCounts.CutOffHolders)
-                .Select(index => HoldAsync(server, $"/cut-off-{number}-{index}", isTerm: index % 2 == 1)));
+                .Select(index => HoldAsync(
+                    server, $"/cut-off-{number}-{index}", isTerm: index % 2 == 1, TimeSpan.FromSeconds(2 + (2 * random.NextDouble())))));
             Task<TimeSpan>[] rivals = [.. held.Select(one => AcquireAsync(rival, one.Path, one.IsTerm))];
             Task<TimeSpan> naiveRival = AcquireAsync(rival, naivePath, isTerm: false);
             using (var queued = CancellationTokenSource.CreateLinkedTokenSource(Cancellation))
@@ -150,7 +152,7 @@ public sealed class CutOffServerTests
                 await queued.CancelAsync();
             }
 
-            await Task.Delay(Random.Shared.Next(1000), Cancellation);
+            await Task.Delay(random.Next(1000), Cancellation);
             return new Scene(naive, naiveRival, held, rivals);
         }
 

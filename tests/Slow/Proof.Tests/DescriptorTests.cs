@@ -29,7 +29,7 @@ public sealed class DescriptorTests
                 crowd.Add(await RawClient.DialAsync(endpoint));
             await Eventually.HoldsAsync(
                 () => server.LogLines().Any(static line => line.Contains("Out of file descriptors", StringComparison.Ordinal)),
-                TimeSpan.FromSeconds(20), () => server.Describe(), Cancellation);
+                Hang.Limit, () => server.Describe(), Cancellation);
 
             TimeSpan cpu = server.CpuTime();
             await WriteAsync(server, early);

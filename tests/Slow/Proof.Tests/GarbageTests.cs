@@ -24,7 +24,6 @@ public sealed class GarbageTests
     private const int MostLogLines = 40;
 
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -72,19 +71,19 @@ public sealed class GarbageTests
 
         await using var crowd = WorkerProcess.Start(
             "idle", $"server={server.ConnectionString}", $"count={ProofCounts.IdleSessions}", $"session-timeout={ProofCounts.IdleSessionTimeout}");
-        await crowd.Process.WaitForLineAsync(line => string.Equals(line.TrimEnd(), IdleSessions.ReadyLine, StringComparison.Ordinal), Patience, Cancellation);
+        await crowd.Process.WaitForLineAsync(line => string.Equals(line.TrimEnd(), IdleSessions.ReadyLine, StringComparison.Ordinal), Hang.Limit, Cancellation);
         string alive = await crowd.Process.WaitForLineAsync(
             static line => line.Split(' ') is ["alive", _, "replies", var replies]
                 && long.Parse(replies, CultureInfo.InvariantCulture) >= (long)ProofCounts.IdleSessions * ProofCounts.IdlePings,
-            Patience,
+            Hang.Limit,
             Cancellation);
         Assert.StartsWith($"alive {ProofCounts.IdleSessions} ", alive, StringComparison.Ordinal);
         long peak = gauge.TakePeak();
 
         // Killed, not closed: the sessions end by expiry, in one storm of as many transactions.
         await crowd.DisposeAsync();
-        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Patience, () => $"{server.Descriptors()} descriptors", Cancellation);
-        await Eventually.HoldsAsync(async () => await SessionsAsync(server) <= sessionsBefore, Patience, server.Describe, Cancellation);
+        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
+        await Eventually.HoldsAsync(async () => await SessionsAsync(server) <= sessionsBefore, Hang.Limit, server.Describe, Cancellation);
         long stormPeak = gauge.TakePeak();
         long after = await SettledMemoryAsync(server, before + SlackBytes);
         ClientFigures figures = await client.StopAsync();
@@ -108,10 +107,10 @@ public sealed class GarbageTests
         await using var silent = WorkerProcess.Start("silent", $"server={server.ConnectionString}", $"count={ProofCounts.SilentSockets}");
         await using var garbage = WorkerProcess.Start(
             "garbage", $"server={server.ConnectionString}", $"count={ProofCounts.GarbagePeers}", $"dripping={ProofCounts.DrippingPeers}",
-            $"seed={Environment.TickCount}", $"max-frame={MaxFrame}");
+            $"seed={ProofSeed.Value}", $"max-frame={MaxFrame}");
         CrowdReport[] reports = [.. await ReportsAsync(silent, 1), .. await ReportsAsync(garbage, 4)];
         long peak = gauge.TakePeak();
-        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Patience, () => $"{server.Descriptors()} descriptors", Cancellation);
+        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
         return new GarbageWave(reports, peak, await SettledMemoryAsync(server, before + SlackBytes));
     }
 

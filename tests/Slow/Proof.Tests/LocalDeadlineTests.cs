@@ -60,7 +60,7 @@ public sealed class LocalDeadlineTests
 
     private static async Task ProveAsync(string name, string server)
     {
-        int seed = Environment.TickCount;
+        int seed = ProofSeed.Value;
         var outcomes = new ConcurrentBag<DeadlineOutcome>();
         using var machine = new StallGauge();
         await Parallel.ForEachAsync(

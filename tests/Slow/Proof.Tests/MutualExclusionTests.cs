@@ -18,7 +18,6 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
     /// <summary>Whoever is inside for longer means to stay.</summary>
     private static readonly TimeSpan ShortStay = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
 
     private readonly Random _random = new();
     private readonly EventRecorder _recorder = new();
@@ -39,7 +38,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using var fleet = new WorkerFleet(Options(server) with { Linger = TimeSpan.FromSeconds(2), LingersOneIn = 40 }, _recorder);
         using var machine = new StallGauge();
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) > 0, Patience, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) > 0, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
 
         TimeSpan begun = BootClock.Now;
         int faults = 0;
@@ -47,7 +46,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
         // Where restarts take long the faults go on for longer, until there were enough sections among them.
         while (BootClock.Now - begun is var lasted
-            && (lasted < ProofCounts.MutualExclusion || (_recorder.Count(ProofEventKind.Enter) < leastSections && lasted < ProofCounts.MutualExclusion + Patience)))
+            && (lasted < ProofCounts.MutualExclusion || (_recorder.Count(ProofEventKind.Enter) < leastSections && lasted < ProofCounts.MutualExclusion + Hang.Limit)))
         {
             await Task.Delay(_random.Next(800, 3500), Cancellation);
             if (faults++ % 2 == 0)
@@ -58,7 +57,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
         // Liveness: with the faults over, every contender of the fleet gets its turn.
         TimeSpan quiet = BootClock.Now;
-        await Eventually.HoldsAsync(() => EverybodyEnteredAfter(quiet, fleet), Patience, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(() => EverybodyEnteredAfter(quiet, fleet), Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
 
         TimeSpan end = BootClock.Now;
         IReadOnlyList<GuardedSection> sections = SectionHistory.Sections(_recorder.Events, end);
@@ -93,12 +92,12 @@ public sealed class MutualExclusionTests : IAsyncLifetime
             IgnoresToken = ignoresToken,
         };
         await using var fleet = new WorkerFleet(options, _recorder);
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) == 1, Patience, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) == 1, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
 
         await server.KillAsync();
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Lost) == 1, Patience, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Lost) == 1, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
         await server.RestartAsync(Cancellation);
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) == 2, Patience, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) == 2, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
 
         IReadOnlyList<string> violations = SectionHistory.Violations(SectionHistory.Sections(_recorder.Events, BootClock.Now));
         Assert.Equal(ignoresToken ? 1 : 0, violations.Count);

@@ -15,7 +15,6 @@ public sealed class PauseTests
 {
     private const int TickTime = 200;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
 
     private readonly Random _random = new();
     private readonly List<ProcessPause> _pauses = [];
@@ -61,7 +60,7 @@ public sealed class PauseTests
         await client.CreateAsync(WorkerFleet.MarksPath, options: new CreateOptions { CreateParents = true }, cancellationToken: Cancellation);
         await using var resource = WorkerProcess.Start(
             "resource", $"server={server.ConnectionString}", $"recorder={recorder.Port}", $"no-fence={!fences}");
-        string port = await resource.Process.WaitForLineAsync(line => line.StartsWith("port ", StringComparison.Ordinal) && line.EndsWith('.'), Patience, Cancellation);
+        string port = await resource.Process.WaitForLineAsync(line => line.StartsWith("port ", StringComparison.Ordinal) && line.EndsWith('.'), Hang.Limit, Cancellation);
         await using var fleet = new WorkerFleet(
             new FleetOptions
             {
@@ -88,14 +87,14 @@ public sealed class PauseTests
         TimeSpan begun = BootClock.Now;
         while (true)
         {
-            Assert.True(BootClock.Now - begun < Patience, $"No holder could be caught. {excuse()}");
+            Assert.True(BootClock.Now - begun < Hang.Limit, $"No holder could be caught. {excuse()}");
             ProofEvent? inside = recorder.Inside;
             if (inside is not null
                 && fleet.Find(inside.Process) is { } holder
                 && await holder.PauseAsync(() => StandAsync(inside), () => recorder.Inside == inside, Cancellation) is { } pause)
             {
                 _pauses.Add(pause);
-                await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), Patience, excuse, Cancellation);
+                await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), Hang.Limit, excuse, Cancellation);
                 return;
             }
 
@@ -108,7 +107,7 @@ public sealed class PauseTests
 
             // A rival may be held up by a busy machine, and without him nothing would have been to prevent.
             if (isLong)
-                await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), Patience, excuse, Cancellation);
+                await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), Hang.Limit, excuse, Cancellation);
         }
     }
 }

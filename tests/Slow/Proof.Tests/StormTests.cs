@@ -13,8 +13,6 @@ public sealed class StormTests
 {
     private const int SessionTimeout = 40_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -23,11 +21,11 @@ public sealed class StormTests
         await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         await using var crowd = WorkerProcess.Start(
             "watch", $"server={server.ConnectionString}", $"count={ProofCounts.StormSessions}", $"session-timeout={SessionTimeout}", "path=/storm");
-        await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Patience, Cancellation);
+        await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
 
         using RawClient writer = await RawClient.ConnectAsync(Endpoint(server), SessionTimeout);
         await writer.CallAsync(OpCode.Create, new CreateRequest("/storm", [1], Acl.Open, CreateMode.Persistent));
-        await Eventually.HoldsAsync(() => Delivered(crowd).Length >= 1, Patience, () => crowd.Process.Error, Cancellation);
+        await Eventually.HoldsAsync(() => Delivered(crowd).Length >= 1, Hang.Limit, () => crowd.Process.Error, Cancellation);
         Summary alone = await WriteAsync(server, TimeSpan.FromSeconds(1), Cancellation);
         using var machine = new StallGauge();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -38,7 +36,7 @@ public sealed class StormTests
             TimeSpan started = BootClock.Now;
             await writer.CallAsync(OpCode.SetData, new SetDataRequest("/storm", [2], -1));
             int number = storm;
-            await Eventually.HoldsAsync(() => Delivered(crowd).Length > number, Patience, () => crowd.Process.Error, Cancellation);
+            await Eventually.HoldsAsync(() => Delivered(crowd).Length > number, Hang.Limit, () => crowd.Process.Error, Cancellation);
             deliveries.Add((Delivered(crowd)[storm] - started).TotalMilliseconds);
             await Task.Delay(TimeSpan.FromMilliseconds(500), Cancellation);
         }
@@ -58,13 +56,13 @@ public sealed class StormTests
         await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         await using var crowd = WorkerProcess.Start(
             "return", $"server={server.ConnectionString}", $"count={ProofCounts.StormSessions}", $"session-timeout={SessionTimeout}");
-        await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Patience, Cancellation);
+        await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
 
         await server.KillAsync();
         await server.RestartAsync(Cancellation);
         TimeSpan serving = BootClock.Now;
         await crowd.Process.WaitForLineAsync(
-            static line => line.StartsWith(Storms.ReturnedPrefix, StringComparison.Ordinal), Patience, Cancellation);
+            static line => line.StartsWith(Storms.ReturnedPrefix, StringComparison.Ordinal), Hang.Limit, Cancellation);
         long[] returned = Numbers(crowd, Storms.ReturnedPrefix).Single();
         TimeSpan took = TimeSpan.FromTicks(returned[2]) - serving;
 

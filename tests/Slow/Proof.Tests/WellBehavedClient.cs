@@ -42,7 +42,7 @@ internal sealed class WellBehavedClient : IAsyncDisposable
 
     /// <summary>Completes when it has been through its work so often that the server has seen every part of it.</summary>
     public async Task IsWarmAsync(CancellationToken cancellationToken) =>
-        await (await Task.WhenAny(_isWarm.Task, _work).WaitAsync(TimeSpan.FromSeconds(30), cancellationToken));
+        await (await Task.WhenAny(_isWarm.Task, _work).WaitAsync(Hang.Limit, cancellationToken));
 
     /// <summary>Ends the work and says how it went.</summary>
     /// <returns>Operations, and their latencies in milliseconds.</returns>
@@ -103,7 +103,7 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         Assert.Equal((created.Stat.Czxid, set.Mzxid), (read.Stat.Czxid, read.Stat.Mzxid));
         Task gone = client.WaitUntilDeletedAsync(path).AsTask();
         Assert.True(await Measured(client.DeleteAsync(path, expectedVersion: 1)));
-        await gone.WaitAsync(TimeSpan.FromSeconds(30));
+        await gone.WaitAsync(Hang.Limit);
     }
 
     private async Task LightTheBeaconAsync(int turn, IAsyncEnumerator<ZnodeView> beacon)
@@ -122,7 +122,7 @@ internal sealed class WellBehavedClient : IAsyncDisposable
     private async Task<T> Measured<T>(ValueTask<T> operation)
     {
         TimeSpan begun = BootClock.Now;
-        T result = await operation.AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        T result = await operation.AsTask().WaitAsync(Hang.Limit);
         _latencies.Add((BootClock.Now - begun).TotalMilliseconds);
         return result;
     }

@@ -14,8 +14,6 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
 {
     private const string Password = "secret";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private readonly TestTool _tool = new();
     private readonly MemberLog _log = new();
     private EmbeddedEnsemble _ensemble = null!;
@@ -86,7 +84,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             await StopAllAsync();
             await _tool.SucceedAsync(["restore", "backup.gz", .. AllDirectories]);
             await StartAsync(1, 2, 3);
-            await Eventually.HoldsAsync(() => Resets() == round, Patience, static () => "the client did not report the restore", Stop);
+            await Eventually.HoldsAsync(() => Resets() == round, Hang.Limit, static () => "the client did not report the restore", Stop);
             Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Stop)))!.Data.ToArray());
             Assert.True(await SetAsync(client, 3) > token);
 
@@ -127,7 +125,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
 
         await StartAsync(1, 2);
         await _ensemble.RestartAsync(3, Stop);
-        await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), Patience, _log.ToString, Stop);
+        await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), Hang.Limit, _log.ToString, Stop);
         Assert.Equal(EmbeddedMemberState.Looking, _ensemble[3].State);
 
         // An empty member learns of the hold from the leader, and keeps it as the leader.
@@ -155,7 +153,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     private CoordinationClient Connect(TimeSpan? sessionTimeout = null) => CoordinationClient.Create(_ensemble.ConnectionString, options =>
-        (options.SessionTimeout, options.OperationTimeout) = (sessionTimeout ?? Patience, Patience));
+        (options.SessionTimeout, options.OperationTimeout) = (sessionTimeout ?? Hang.Limit, Hang.Limit));
 
     private Task<CommandResult> BackUpAsync() =>
         _tool.SucceedAsync("backup", "backup.gz", "--admin", $"http://{_ensemble.Leader!.Host!.Http!.AdminEndpoint}");
@@ -171,7 +169,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         foreach (long id in ids)
             await _ensemble.RestartAsync(id, Stop);
         foreach (long id in ids)
-            await _ensemble.WaitForMemberAsync(id, Stop).AsTask().WaitAsync(Patience, Stop);
+            await _ensemble.WaitForMemberAsync(id, Stop).AsTask().WaitAsync(Hang.Limit, Stop);
     }
 
     private async Task AssertHeldAsync()
@@ -197,7 +195,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     {
         int target = (await client.TryGetAsync("/load", Stop))!.Stat.Version + 600;
         await Eventually.HoldsAsync(
-            async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Patience, static () => "the load stalled", Stop);
+            async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Hang.Limit, static () => "the load stalled", Stop);
     }
 
     /// <returns>The zxid of the write, which is what a lock would use as its token.</returns>

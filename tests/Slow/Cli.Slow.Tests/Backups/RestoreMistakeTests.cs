@@ -13,8 +13,6 @@ namespace Coordination.Cli.Tests.Backups;
 /// <summary>Steps of a full restore that an operator repeats, mistypes or leaves out.</summary>
 public sealed class RestoreMistakeTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private readonly TestTool _tool = new();
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -31,7 +29,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
         await using (await EmbeddedServer.StartAsync(options, Stop))
         {
             await Eventually.HoldsAsync(
-                () => Directory.GetFiles(Path.GetDirectoryName(snapshot)!, "log.*").Length > 0, Patience, static () => "the hold did not end", Stop);
+                () => Directory.GetFiles(Path.GetDirectoryName(snapshot)!, "log.*").Length > 0, Hang.Limit, static () => "the hold did not end", Stop);
         }
 
         (await _tool.RunAsync("restore", snapshot, "--join", "--data-dir", "used", "--overwrite")).Expect(ExitCodes.Conflict, "go backwards");
@@ -104,7 +102,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
         };
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(options, Stop);
         await using CoordinationClient client = CoordinationClient.Create(
-            server.ConnectionString, static client => client.SessionTimeout = client.ConnectTimeout = client.OperationTimeout = Patience);
+            server.ConnectionString, static client => client.SessionTimeout = client.ConnectTimeout = client.OperationTimeout = Hang.Limit);
         return (await client.CreateAsync("/key", cancellationToken: Stop)).Stat.Czxid;
     }
 

@@ -31,7 +31,6 @@ public sealed class ToolProcessTests
         """;
 
     private static readonly string Program = typeof(Tool).Assembly.Location;
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task The_shell_completes_recalls_and_survives_Ctrl_C_on_a_terminal()
@@ -65,17 +64,17 @@ public sealed class ToolProcessTests
         await using TestTool tool = await TestTool.StartAsync();
         await using RunningProcess shell = RunningProcess.Start("dotnet", [Program, "shell"], OptionsOf(tool));
         await shell.WriteInputAsync("create -e /mine\nwatch /mine\n");
-        await shell.WaitForTextAsync("Watching", Limit);
+        await shell.WaitForTextAsync("Watching", Hang.Limit);
 
-        Assert.True(await shell.StopAsync(Limit));
+        Assert.True(await shell.StopAsync(Hang.Limit));
 
         Assert.Equal(ExitCodes.Interrupted, shell.ExitCode);
-        await tool.Client.WaitUntilDeletedAsync("/mine").AsTask().WaitAsync(Limit);
+        await tool.Client.WaitUntilDeletedAsync("/mine").AsTask().WaitAsync(Hang.Limit);
     }
 
     private static ProcessOptions OptionsOf(TestTool tool) => new()
     {
-        Timeout = Limit,
+        Timeout = Hang.Limit,
         WorkingDirectory = tool.Directory.Path,
         Environment = new Dictionary<string, string?>(tool.Variables.Select(static v => new KeyValuePair<string, string?>(v.Key, v.Value)))
         {

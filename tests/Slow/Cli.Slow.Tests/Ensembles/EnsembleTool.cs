@@ -7,8 +7,6 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 /// <summary>Runs the ensemble commands with the waits that a busy machine needs.</summary>
 internal static class EnsembleTool
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-
     /// <summary>Waits until <c>status</c> shows a leader and a number of serving members.</summary>
     public static async Task<JsonElement> WaitForMembersAsync(this TestTool tool, int count, params string[] options)
     {
@@ -18,7 +16,7 @@ internal static class EnsembleTool
                 && last.Json.GetProperty("servers").EnumerateArray().Count(static server =>
                     server.GetProperty("lag").ValueKind == JsonValueKind.Number
                         && server.GetProperty("id").ValueKind == JsonValueKind.Number) == count,
-            Limit, () => $"{last?.Error}\n{last?.Output}", TestContext.Current.CancellationToken);
+            Hang.Limit, () => $"{last?.Error}\n{last?.Output}", TestContext.Current.CancellationToken);
         return last!.Json;
     }
 
@@ -29,7 +27,7 @@ internal static class EnsembleTool
         await Eventually.HoldsAsync(
             async () => !(last = await tool.RunAsync(["transfer", .. arguments]))
                 .Error.Contains("did not respond within", StringComparison.Ordinal),
-            Limit, () => last!.Error, TestContext.Current.CancellationToken);
+            Hang.Limit, () => last!.Error, TestContext.Current.CancellationToken);
         return last!;
     }
 }

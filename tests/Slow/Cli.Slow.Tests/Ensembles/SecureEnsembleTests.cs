@@ -37,7 +37,7 @@ public sealed class SecureEnsembleTests
         await members[1].InterruptAsync();
         await Eventually.HoldsAsync(
             async () => (await tool.RunAsync("status", "--connect-timeout", "2s")).ExitCode == ExitCodes.CheckFailed,
-            EnsembleTool.Limit, static () => "status still reports a quorum", Cancellation);
+            Hang.Limit, static () => "status still reports a quorum", Cancellation);
 
         // The reconfigurations have rewritten zoo.cfg.
         tool.Start(["serve", "ensemble/member-1/zoo.cfg", .. Steady]);
@@ -49,7 +49,7 @@ public sealed class SecureEnsembleTests
     {
         CoordinationOptions options = new ConfigurationBuilder().AddJsonFile(made.GetProperty("applicationSettings").GetString()!).Build()
             .GetSection("Coordination").Get<CoordinationOptions>()!;
-        options.OperationTimeout = options.ConnectTimeout = EnsembleTool.Limit;
+        options.OperationTimeout = options.ConnectTimeout = Hang.Limit;
         await using (var application = new CoordinationClient(options))
             await application.CreateAsync("/greeting", "hello"u8.ToArray(), cancellationToken: Cancellation);
 
@@ -58,7 +58,7 @@ public sealed class SecureEnsembleTests
         await using var anonymous = new CoordinationClient(options);
         await Assert.ThrowsAsync<ConnectionUnavailableException>(async () =>
             await anonymous.CreateAsync("/x", cancellationToken: Cancellation));
-        Assert.False((await anonymous.GetEnsembleStatusAsync(new() { Timeout = EnsembleTool.Limit }, Cancellation)).HasQuorum);
+        Assert.False((await anonymous.GetEnsembleStatusAsync(new() { Timeout = Hang.Limit }, Cancellation)).HasQuorum);
 
         (await tool.RunAsync("members", "remove", "3", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.AccessDenied, "superuser");
         (await tool.RunAsync("transfer", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.CannotConnect);

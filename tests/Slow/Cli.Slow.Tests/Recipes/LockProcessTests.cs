@@ -19,7 +19,6 @@ public sealed class LockProcessTests : IAsyncLifetime
         wait
         """;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private static readonly string Tool = Path.Combine(AppContext.BaseDirectory, "Coordination.Cli.dll");
 
     private readonly TempDirectory _directory = new();
@@ -48,11 +47,11 @@ public sealed class LockProcessTests : IAsyncLifetime
         await using RunningProcess tool = Start(
             """echo "token $COORDINATION_FENCING_TOKEN"; read -r line; printf '[%s]' "$line" "$@"; yes | head -n 1; exit 42""",
             arguments: ["--json", "--", "a  b", "", "@file", "--help"]);
-        string token = await tool.WaitForLineAsync(static line => line.StartsWith("token", StringComparison.Ordinal), Limit);
+        string token = await tool.WaitForLineAsync(static line => line.StartsWith("token", StringComparison.Ordinal), Hang.Limit);
         Assert.Equal($"token {(await Job.InspectAsync()).Holder!.FencingToken}", token);
 
         await tool.WriteInputAsync("input\n");
-        await tool.WaitForExitAsync().WaitAsync(Limit);
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
 
         Assert.Equal((42, $"{token}\n[input][--json][--][a  b][][@file][--help]y", ""), (tool.ExitCode, tool.Output.TrimEnd(), tool.Error));
         Assert.Null((await Job.InspectAsync()).Holder);
@@ -65,13 +64,13 @@ public sealed class LockProcessTests : IAsyncLifetime
         int[] ids = await IdsAsync(tool);
 
         tool.Signal(PosixSignalNumber.Terminate);
-        await tool.WaitForTextAsync("cleaning", Limit);
+        await tool.WaitForTextAsync("cleaning", Hang.Limit);
         Assert.Null(await Job.TryAcquireAsync());
         await tool.WriteInputAsync("\n");
 
-        await using IDistributedLockHandle next = await Job.AcquireAsync(Limit);
+        await using IDistributedLockHandle next = await Job.AcquireAsync(Hang.Limit);
         Assert.DoesNotContain(ids, IsRunning);
-        await tool.WaitForExitAsync().WaitAsync(Limit);
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
         Assert.Equal(7, tool.ExitCode);
     }
 
@@ -82,7 +81,7 @@ public sealed class LockProcessTests : IAsyncLifetime
         int[] ids = await IdsAsync(tool);
 
         await _client.DeleteAsync((await Job.InspectAsync()).Holder!.Path);
-        await tool.WaitForExitAsync().WaitAsync(Limit);
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
 
         Assert.Equal(ExitCodes.LockLost, tool.ExitCode);
         Assert.Contains("terminated", tool.Output, StringComparison.Ordinal);
@@ -98,10 +97,10 @@ public sealed class LockProcessTests : IAsyncLifetime
         int[] ids = await IdsAsync(tool);
 
         proxy.BlackHole();
-        await using IDistributedLockHandle next = await Job.AcquireAsync(Limit);
+        await using IDistributedLockHandle next = await Job.AcquireAsync(Hang.Limit);
 
         Assert.DoesNotContain(ids, IsRunning);
-        await tool.WaitForExitAsync().WaitAsync(Limit);
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
         Assert.Equal(ExitCodes.LockLost, tool.ExitCode);
     }
 
@@ -119,7 +118,7 @@ public sealed class LockProcessTests : IAsyncLifetime
 
     private static async Task<int[]> IdsAsync(RunningProcess tool)
     {
-        string line = await tool.WaitForLineAsync(static line => line.StartsWith("ids ", StringComparison.Ordinal), Limit);
+        string line = await tool.WaitForLineAsync(static line => line.StartsWith("ids ", StringComparison.Ordinal), Hang.Limit);
         int[] ids = [.. line.Split(' ').Skip(1).Select(static id => int.Parse(id, CultureInfo.InvariantCulture))];
         Assert.All(ids, static id => Assert.True(IsRunning(id)));
         return ids;

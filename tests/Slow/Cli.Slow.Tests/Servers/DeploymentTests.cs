@@ -114,7 +114,7 @@ public sealed class DeploymentTests : IAsyncDisposable
 
     private static List<string[]> Find(string text, string pattern) =>
     [
-        .. Regex.Matches(text, pattern, RegexOptions.None, EnsembleTool.Limit)
+        .. Regex.Matches(text, pattern, RegexOptions.None, Hang.Limit)
             .Select(static match => match.Groups.Values.Skip(1).Select(static group => group.Value).ToArray()),
     ];
 
@@ -126,7 +126,7 @@ public sealed class DeploymentTests : IAsyncDisposable
         Assert.SkipWhen(helm is null && Environment.GetEnvironmentVariable(Peers.RequiredVariable) != "1", "Run eng/install-helm.sh.");
         Assert.True(helm is not null, "helm is not installed. Run eng/install-helm.sh.");
         var variables = new Dictionary<string, string?> { ["HOME"] = _tool.Directory.Path, ["KUBECONFIG"] = null };
-        return ProcessRunner.CheckAsync(helm, arguments, new() { Environment = variables, Timeout = EnsembleTool.Limit }, Cancellation);
+        return ProcessRunner.CheckAsync(helm, arguments, new() { Environment = variables, Timeout = Hang.Limit }, Cancellation);
     }
 
     private int Port(int member, string port) =>
@@ -140,7 +140,7 @@ public sealed class DeploymentTests : IAsyncDisposable
             int Mapped(int group) => Port(int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture), match.Groups[group].Value);
             return $"127.0.0.1:{Mapped(2)}:{Mapped(3)};127.0.0.1:{Mapped(4)}";
         },
-        RegexOptions.None, EnsembleTool.Limit);
+        RegexOptions.None, Hang.Limit);
 
     private void Start(string[] arguments, Dictionary<string, string?> variables) => _servers.Add(RunningProcess.Start(
         ServerProgram.Command[0], [.. ServerProgram.Command.Skip(1), .. arguments, .. OnLoopback],
@@ -160,5 +160,5 @@ public sealed class DeploymentTests : IAsyncDisposable
                 return false;
             }
         },
-        EnsembleTool.Limit, () => $"{url}\n{string.Join('\n', _servers.Select(static server => server.Output))}", Cancellation);
+        Hang.Limit, () => $"{url}\n{string.Join('\n', _servers.Select(static server => server.Output))}", Cancellation);
 }

@@ -23,8 +23,6 @@ public sealed class CrowdTests
     /// <summary>Shorter than any session here lives: who stands still goes on holding.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
     private static readonly string[] Queues =
     [
         "/crowd/lock", "/crowd/rw", "/crowd/stock", "/crowd/semaphore/locks", "/crowd/semaphore/leases", "/crowd/latch", "/crowd/selector",
@@ -53,7 +51,7 @@ public sealed class CrowdTests
         int rounds = ProofScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
         for (int round = 1; round <= rounds; round++)
         {
-            await members.KillAllAsync(Patience);
+            await members.KillAllAsync(Hang.Limit);
             await CutOffAsync(proxy, fragile, referee, cutOff);
             await EverybodyGetsInAsync(referee);
             await UntilListedAsync(server.Client, [.. members.Names.Where(static name => !name.StartsWith("kazoo", StringComparison.Ordinal)), "cut-off"]);
@@ -64,13 +62,13 @@ public sealed class CrowdTests
             await EverybodyGetsInAsync(referee);
         }
 
-        await members.EndAsync(Patience);
+        await members.EndAsync(Hang.Limit);
         await cutOff.DisposeAsync();
         await gate.DisposeAsync();
         foreach (string queue in Queues)
         {
             await Eventually.HoldsAsync(
-                async () => (await server.Client.GetChildrenAsync(queue)).Names.Count == 0, Patience, () => $"{queue} is empty");
+                async () => (await server.Client.GetChildrenAsync(queue)).Names.Count == 0, Hang.Limit, () => $"{queue} is empty");
         }
 
         await numbers.AreRightAsync(referee);
@@ -79,7 +77,7 @@ public sealed class CrowdTests
 
     private static async Task EverybodyGetsInAsync(Referee referee)
     {
-        await referee.EverybodyGetsInAsync(Turns, visitors: (2 * OwnCrowd.Visitors) + OwnCrowd.CuratorVisitors + KazooVisitors, Patience);
+        await referee.EverybodyGetsInAsync(Turns, visitors: (2 * OwnCrowd.Visitors) + OwnCrowd.CuratorVisitors + KazooVisitors, Hang.Limit);
         Assert.Empty(referee.Faults);
     }
 
@@ -94,7 +92,7 @@ public sealed class CrowdTests
                 listed = [.. (await directory.GetInstancesAsync("crowd")).Select(static one => one.Id)];
                 return listed.Order(StringComparer.Ordinal).SequenceEqual(names.Order(StringComparer.Ordinal));
             },
-            Patience,
+            Hang.Limit,
             () => $"{string.Join(' ', names)} are to be listed, not {string.Join(' ', listed)}");
     }
 
@@ -111,8 +109,8 @@ public sealed class CrowdTests
             proxy.BlackHole();
             inside.SetResult();
         });
-        await inside.Task.WaitAsync(Patience);
-        await Task.Delay(Timeout.Infinite, session.Lost).ContinueWith(static _ => { }, TaskScheduler.Default).WaitAsync(Patience);
+        await inside.Task.WaitAsync(Hang.Limit);
+        await Task.Delay(Timeout.Infinite, session.Lost).ContinueWith(static _ => { }, TaskScheduler.Default).WaitAsync(Hang.Limit);
         crowd.Lingers = false;
         proxy.Heal();
     }
@@ -122,7 +120,7 @@ public sealed class CrowdTests
     {
         var inside = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
         referee.Ambush(name, holding: true, () => inside.SetResult(PauseAsync(process)));
-        await (await inside.Task.WaitAsync(Patience));
+        await (await inside.Task.WaitAsync(Hang.Limit));
     }
 
     private static async Task PauseAsync(RunningProcess process)

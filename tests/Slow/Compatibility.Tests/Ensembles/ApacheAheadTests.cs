@@ -21,7 +21,6 @@ public sealed class ApacheAheadTests
         ProgramEnsembleOptions options = new()
         {
             Kinds = [MemberKind.Own, MemberKind.Own, MemberKind.Apache],
-            Configuration = ProgramEnsembleOptions.Steady,
         };
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
         ProgramMember apache = ensemble.Members[2];
@@ -33,7 +32,7 @@ public sealed class ApacheAheadTests
             foreach (ProgramMember member in ours)
                 member.Pause();
             await client.SendAsync(OpCode.Create, new CreateRequest(Lonely, [], Acl.Open, CreateMode.Persistent));
-            await Eventually.HoldsAsync(() => HasLogged(apache), ProgramEnsemble.Patience, apache.ToString, Cancellation);
+            await Eventually.HoldsAsync(() => HasLogged(apache), Hang.Limit, apache.ToString, Cancellation);
         }
 
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));

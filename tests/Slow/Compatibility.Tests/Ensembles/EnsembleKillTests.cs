@@ -25,6 +25,7 @@ public sealed class EnsembleKillTests
         int rounds = ProofScale.Of("COORDINATION_ENSEMBLE_ROUNDS", quick: 2, middle: 7, full: 200);
         ProgramEnsembleOptions options = new()
         {
+            Steady = false,
             TickTime = 200,
             Configuration = new Dictionary<string, string> { ["minSessionTimeout"] = "400", ["maxSessionTimeout"] = "60000", ["snapCount"] = "2000" },
         };
@@ -39,6 +40,7 @@ public sealed class EnsembleKillTests
         ProgramEnsembleOptions options = new()
         {
             Network = network,
+            Steady = false,
             TickTime = 200,
             Configuration = new Dictionary<string, string> { ["minSessionTimeout"] = "400", ["maxSessionTimeout"] = "60000", ["snapCount"] = "2000" },
         };
@@ -49,7 +51,7 @@ public sealed class EnsembleKillTests
     internal static async Task RunAsync(ProgramEnsembleOptions options, int rounds, int window, Func<int, Random, MemberFault> choose)
     {
         string what = $"kill rounds, {string.Join(' ', options.Kinds)}{(options.Network is null ? "" : " in a network that is divided")}";
-        int seed = Random.Shared.Next();
+        int seed = ProofSeed.Value;
         Random random = new(seed);
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
         using FaultRounds work = new(ensemble, random, options.Network, window);

@@ -28,7 +28,7 @@ internal static class EnsembleLook
                     return false;
                 }
             },
-            ProgramEnsemble.Patience,
+            Hang.Limit,
             member.ToString,
             TestContext.Current.CancellationToken);
         return client!;
@@ -149,7 +149,7 @@ internal static class EnsembleLook
                     await WriteOnAsync(own[0]);
                 return isComparable;
             },
-            ProgramEnsemble.Patience,
+            Hang.Limit,
             () => $"no transaction has a digest at all members\n{ensemble}",
             TestContext.Current.CancellationToken);
 

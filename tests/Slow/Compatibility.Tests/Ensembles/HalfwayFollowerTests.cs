@@ -46,7 +46,7 @@ public sealed class HalfwayFollowerTests
 
         other.Resume();
         await Eventually.HoldsAsync(
-            () => other.ToString().Contains("VoteRefused", StringComparison.Ordinal), ProgramEnsemble.Patience, other.ToString, Cancellation);
+            () => other.ToString().Contains("VoteRefused", StringComparison.Ordinal), Hang.Limit, other.ToString, Cancellation);
         leader.Start();
         await ensemble.ServesAsync(Cancellation);
         foreach (ProgramMember member in ensemble.Members)
@@ -87,7 +87,7 @@ public sealed class HalfwayFollowerTests
         await File.WriteAllTextAsync(behind.ConfigurationFile, detour, Cancellation);
         leader.Start();
         behind.Start();
-        await Eventually.HoldsAsync(() => proxy.Withheld.IsCompleted, ProgramEnsemble.Patience, ensemble.ToString, Cancellation);
+        await Eventually.HoldsAsync(() => proxy.Withheld.IsCompleted, Hang.Limit, ensemble.ToString, Cancellation);
         await leader.KillAsync();
         return proxy;
     }

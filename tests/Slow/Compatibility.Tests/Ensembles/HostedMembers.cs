@@ -98,7 +98,7 @@ internal sealed class HostedMembers : IAsyncDisposable
 
     /// <summary>Waits until its health check says something.</summary>
     public Task IsAsync(long id, HealthStatus status) => Eventually.HoldsAsync(
-        async () => (await CheckAsync(id)).Status == status, ProgramEnsemble.Patience, Log.ToString, TestContext.Current.CancellationToken);
+        async () => (await CheckAsync(id)).Status == status, Hang.Limit, Log.ToString, TestContext.Current.CancellationToken);
 
     public async ValueTask DisposeAsync()
     {

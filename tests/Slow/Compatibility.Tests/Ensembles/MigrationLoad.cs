@@ -52,7 +52,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
     public async Task ProceedsAsync()
     {
         Task proceeding = Task.WhenAll(_applications.Select(static application => application.ProceedsAsync()));
-        await await Task.WhenAny(proceeding, _working).WaitAsync(ProgramEnsemble.Patience);
+        await await Task.WhenAny(proceeding, _working).WaitAsync(Hang.Limit);
     }
 
     /// <summary>Lets them finish the write they are at; their sessions live on.</summary>

@@ -34,6 +34,7 @@ public sealed class MixedEnsembleTests
         {
             Kinds = [first, second, third, observer],
             Observers = new HashSet<long> { 4 },
+            Steady = false,
             TickTime = 300,
             Configuration = new Dictionary<string, string> { ["minSessionTimeout"] = "600", ["maxSessionTimeout"] = "60000" },
         };

@@ -60,7 +60,7 @@ public sealed class MixedRequestSizeTests
     private static Task<ProgramEnsemble> StartAsync(params MemberKind[] kinds)
     {
         Peers.Require(Peer.Apache);
-        Dictionary<string, string> configuration = new(ProgramEnsembleOptions.Steady, StringComparer.Ordinal)
+        Dictionary<string, string> configuration = new(StringComparer.Ordinal)
         {
             [Setting] = "4194304",
             ["initLimit"] = "120",
@@ -78,5 +78,5 @@ public sealed class MixedRequestSizeTests
     }
 
     private static Task LogsSettingAsync(ProgramMember member, string text) => Eventually.HoldsAsync(
-        () => member.ToString().Contains(text, StringComparison.Ordinal), ProgramEnsemble.Patience, member.ToString, Cancellation);
+        () => member.ToString().Contains(text, StringComparison.Ordinal), Hang.Limit, member.ToString, Cancellation);
 }

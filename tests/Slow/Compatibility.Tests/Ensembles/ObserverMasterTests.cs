@@ -23,7 +23,6 @@ public sealed class ObserverMasterTests
             Kinds = [voters, voters, voters, observing],
             Observers = new HashSet<long> { Observer },
             ObserverMasters = true,
-            Configuration = ProgramEnsembleOptions.Steady,
         };
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
         ProgramMember leader = await ensemble.ServesAsync(Cancellation);
@@ -44,7 +43,7 @@ public sealed class ObserverMasterTests
         // One of Apache's names server -1 while it looks for another one.
         await Eventually.HoldsAsync(
             async () => await FigureOrNullAsync(observer, MasterId) is { } other and not "-1" && MemberOf(ensemble, other) != master,
-            ProgramEnsemble.Patience,
+            Hang.Limit,
             ensemble.ToString,
             Cancellation);
         if (MemberKind.Apache == observing || MemberKind.Apache == voters)
@@ -77,7 +76,6 @@ public sealed class ObserverMasterTests
             Kinds = [MemberKind.Own, MemberKind.Apache, observing],
             Observers = new HashSet<long> { 3 },
             ObserverMasters = true,
-            Configuration = ProgramEnsembleOptions.Steady,
         };
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
         Assert.Equal(ensemble.Members[1], await ensemble.ServesAsync(Cancellation));

@@ -18,7 +18,6 @@ public sealed class ObserverTests
         {
             Kinds = [voters, voters, observing],
             Observers = new HashSet<long> { 3 },
-            Configuration = ProgramEnsembleOptions.Steady,
         };
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
         ProgramMember observer = ensemble.Members[2];
@@ -76,7 +75,7 @@ public sealed class ObserverTests
                 children = await EnsembleLook.ChildrenAsync(atLeader, "/");
                 return !children.Contains("silent");
             },
-            ProgramEnsemble.Patience,
+            Hang.Limit,
             observer.ToString,
             Cancellation);
         Assert.Contains("lively", children);

@@ -22,7 +22,7 @@ public sealed class OneWayCutTests
                 await (isHeard ? network.SilenceAsync(other.Id, by: old.Id) : network.SilenceAsync(old.Id, by: other.Id));
             await Eventually.HoldsAsync(
                 async () => (await Task.WhenAll(others.Select(static other => other.ModeAsync(Cancellation)))).Order(StringComparer.Ordinal).SequenceEqual(["follower", "leader"]),
-                ProgramEnsemble.Patience, ensemble.ToString, Cancellation);
+                Hang.Limit, ensemble.ToString, Cancellation);
             ZnodePath path = $"/heard-{isHeard}";
 
             // Clients that come again: these members soon give each other up, and may do so on a busy machine.
@@ -51,7 +51,7 @@ public sealed class OneWayCutTests
         {
             await (isHeard ? network.SilenceAsync(leader.Id, by: followers[0].Id) : network.SilenceAsync(followers[0].Id, by: leader.Id));
             await Eventually.HoldsAsync(
-                async () => await followers[0].ModeAsync(Cancellation) is null, ProgramEnsemble.Patience, ensemble.ToString, Cancellation);
+                async () => await followers[0].ModeAsync(Cancellation) is null, Hang.Limit, ensemble.ToString, Cancellation);
 
             // It asks for another leader with every attempt, and the others hear it.
             for (int i = 0; i < 20; i++)
@@ -78,6 +78,7 @@ public sealed class OneWayCutTests
         new ProgramEnsembleOptions
         {
             Network = network,
+            Steady = false,
             TickTime = 200,
             Configuration = new Dictionary<string, string>
             {

@@ -9,8 +9,7 @@ public sealed class ProgramEnsembleTests
     [Fact]
     public async Task What_is_written_through_one_process_is_read_at_all_and_their_trees_are_one()
     {
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new() { Configuration = ProgramEnsembleOptions.Steady }, TestContext.Current.CancellationToken);
+        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(new(), TestContext.Current.CancellationToken);
         List<RawClient> clients = [];
         foreach (ProgramMember member in ensemble.Members)
             clients.Add(await EnsembleLook.ConnectAsync(member));
@@ -40,7 +39,7 @@ public sealed class ProgramEnsembleTests
         ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
         await Eventually.HoldsAsync(
             async () => (await leader.AskAsync("mntr")).Contains("zk_synced_observers\t1", StringComparison.Ordinal),
-            ProgramEnsemble.Patience, ensemble.ToString, TestContext.Current.CancellationToken);
+            Hang.Limit, ensemble.ToString, TestContext.Current.CancellationToken);
 
         string leading = await leader.AskAsync("mntr");
         foreach (string line in new[] { "server_state\tleader", "peer_state\tleading - broadcast", "quorum_size\t3", "synced_followers\t2", "learners\t3", "pending_syncs\t0" })
@@ -61,7 +60,7 @@ public sealed class ProgramEnsembleTests
             await member.KillAsync();
         await Eventually.HoldsAsync(
             async () => await ensemble.Members[2].AskAsync("srvr") == "This ZooKeeper instance is not currently serving requests\n",
-            ProgramEnsemble.Patience, ensemble.ToString, TestContext.Current.CancellationToken);
+            Hang.Limit, ensemble.ToString, TestContext.Current.CancellationToken);
         Assert.Equal(("null", "imok"), (await ensemble.Members[2].AskAsync("isro"), await ensemble.Members[2].AskAsync("ruok")));
     }
 
@@ -94,7 +93,7 @@ public sealed class ProgramEnsembleTests
             ProgramMember other = ensemble.Members.First(member => member != leader && member != weightless);
             await Eventually.HoldsAsync(
                 async () => await other.ModeAsync() is null && await weightless.ModeAsync() is null,
-                ProgramEnsemble.Patience, ensemble.ToString, TestContext.Current.CancellationToken);
+                Hang.Limit, ensemble.ToString, TestContext.Current.CancellationToken);
             leader.Start();
         }
 

@@ -8,8 +8,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>Clients that are content with reading, at a member without a quorum, and find one with a quorum when there is one.</summary>
 public sealed class ReadOnlyClientTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -35,7 +33,7 @@ public sealed class ReadOnlyClientTests
 
         ensemble.StartAll();
         await Eventually.HoldsAsync(
-            () => Task.FromResult(client.State == SessionState.Connected), Patience, () => $"{client.State}\n{ensemble}", Cancellation);
+            () => Task.FromResult(client.State == SessionState.Connected), Hang.Limit, () => $"{client.State}\n{ensemble}", Cancellation);
         Assert.True(session.Lost.IsCancellationRequested);
         Assert.NotEqual(session.Id, client.Session.Id);
         await client.SetAsync("/a", "written"u8.ToArray(), null, Cancellation);
@@ -47,7 +45,7 @@ public sealed class ReadOnlyClientTests
                 lock (states)
                     return states.IndexOf(SessionState.Lost) > states.IndexOf(SessionState.ConnectedReadOnly);
             },
-            Patience,
+            Hang.Limit,
             () => string.Join(' ', states),
             Cancellation);
     }
@@ -65,7 +63,7 @@ public sealed class ReadOnlyClientTests
         await LoseQuorumAsync(ensemble);
 
         await Eventually.HoldsAsync(
-            () => Task.FromResult(client.State == SessionState.ConnectedReadOnly), Patience, () => $"{client.State}\n{ensemble}", Cancellation);
+            () => Task.FromResult(client.State == SessionState.ConnectedReadOnly), Hang.Limit, () => $"{client.State}\n{ensemble}", Cancellation);
         Assert.True(session.Lost.IsCancellationRequested);
         Assert.Equal("data"u8.ToArray(), (await client.TryGetAsync("/a", Cancellation))!.Data.ToArray());
     }
@@ -81,7 +79,7 @@ public sealed class ReadOnlyClientTests
         await using RunningProcess kazoo = RunningProcess.Start(Peers.Python, [script, ensemble.ConnectionString], new ProcessOptions());
         await Eventually.HoldsAsync(
             () => Task.FromResult(kazoo.HasExited || kazoo.Output.Contains("read only\n", StringComparison.Ordinal)),
-            Patience, () => $"{kazoo.Output}{kazoo.Error}\n{ensemble}", Cancellation);
+            Hang.Limit, () => $"{kazoo.Output}{kazoo.Error}\n{ensemble}", Cancellation);
         ensemble.StartAll();
         await kazoo.WaitForExitAsync(Cancellation);
         Assert.True(kazoo.ExitCode == 0 && kazoo.Output.EndsWith("done\n", StringComparison.Ordinal), $"{kazoo.Output}{kazoo.Error}\n{ensemble}");
@@ -115,7 +113,7 @@ public sealed class ReadOnlyClientTests
         new()
         {
             Kinds = [kind, kind, kind],
-            Configuration = new Dictionary<string, string>(ProgramEnsembleOptions.Steady)
+            Configuration = new Dictionary<string, string>
             {
                 ["localSessionsEnabled"] = "true",
                 ["localSessionsUpgradingEnabled"] = "true",

@@ -50,7 +50,7 @@ public sealed class ReconfigurationTests
             new Reconfiguration { Joining = [MemberOf(ensemble, observer, QuorumRole.Observer)] },
             whole => whole.Find(observer.Id)?.Role == QuorumRole.Observer);
         await Eventually.HoldsAsync(
-            async () => await observer.ModeAsync(Cancellation) == "observer", ProgramEnsemble.Patience, ensemble.ToString, Cancellation);
+            async () => await observer.ModeAsync(Cancellation) == "observer", Hang.Limit, ensemble.ToString, Cancellation);
         await WriteAsync(client, "/observed");
 
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
@@ -90,7 +90,7 @@ public sealed class ReconfigurationTests
 
                 return false;
             },
-            ProgramEnsemble.Patience,
+            Hang.Limit,
             ensemble.ToString,
             Cancellation);
         Assert.Equal(next, await ensemble.ServesAsync(Cancellation));
@@ -173,7 +173,7 @@ public sealed class ReconfigurationTests
     private static async Task NextAsync(IAsyncEnumerator<QuorumConfiguration> seen, ProgramEnsemble ensemble)
     {
         Task<bool> next = seen.MoveNextAsync().AsTask();
-        Assert.True(await Task.WhenAny(next, Task.Delay(ProgramEnsemble.Patience, Cancellation)) == next, $"the configuration is not seen\n{ensemble}");
+        Assert.True(await Task.WhenAny(next, Task.Delay(Hang.Limit, Cancellation)) == next, $"the configuration is not seen\n{ensemble}");
         Assert.True(await next);
     }
 
@@ -207,7 +207,7 @@ public sealed class ReconfigurationTests
             {
                 mayBeDone = true;
             }
-            catch (CoordinationException e) when (IsTooEarly(e) && Stopwatch.GetElapsedTime(started) < ProgramEnsemble.Patience)
+            catch (CoordinationException e) when (IsTooEarly(e) && Stopwatch.GetElapsedTime(started) < Hang.Limit)
             {
                 await Task.Delay(100, Cancellation);
             }
@@ -247,7 +247,7 @@ public sealed class ReconfigurationTests
                 "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", Peers.ZooKeeperClassPath,
                 "org.apache.zookeeper.ZooKeeperMain", "-server", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{member.ClientPort}"), .. words,
             ],
-            new ProcessOptions { Timeout = ProgramEnsemble.Patience },
+            new ProcessOptions { Timeout = Hang.Limit },
             Cancellation);
         return result.Everything;
     }

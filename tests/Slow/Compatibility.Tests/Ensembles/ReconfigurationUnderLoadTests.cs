@@ -80,7 +80,7 @@ public sealed class ReconfigurationUnderLoadTests
         long started = Stopwatch.GetTimestamp();
         do
             said = await ReconfigurationTests.AskAsync(asked, ["reconfig", .. words]);
-        while (said.Contains("No quorum of new config", StringComparison.Ordinal) && Stopwatch.GetElapsedTime(started) < ProgramEnsemble.Patience);
+        while (said.Contains("No quorum of new config", StringComparison.Ordinal) && Stopwatch.GetElapsedTime(started) < Hang.Limit);
         Assert.True(said.Contains("Committed new configuration", StringComparison.Ordinal), $"{string.Join(' ', words)}: {said}\n{ensemble}");
     }
 

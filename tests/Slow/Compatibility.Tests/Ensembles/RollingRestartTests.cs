@@ -17,8 +17,7 @@ public sealed class RollingRestartTests
     public async Task A_rolling_restart_transfers_leadership_and_every_session_keeps_writing()
     {
         int rounds = ProofScale.Of(quick: 1, middle: 1, full: 10);
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new() { Configuration = ProgramEnsembleOptions.Steady }, TestContext.Current.CancellationToken);
+        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(new(), TestContext.Current.CancellationToken);
         using CancellationTokenSource enough = new();
         List<CoordinationClient> clients = [];
         List<Task> writing = [];
@@ -64,7 +63,7 @@ public sealed class RollingRestartTests
         long[] before = [.. writes];
         member.Start();
         await ensemble.ServesAsync(TestContext.Current.CancellationToken);
-        await Eventually.HoldsAsync(() => writes.Zip(before).All(static count => count.First > count.Second + 1), ProgramEnsemble.Patience, ensemble.ToString);
+        await Eventually.HoldsAsync(() => writes.Zip(before).All(static count => count.First > count.Second + 1), Hang.Limit, ensemble.ToString);
         return said;
     }
 

@@ -96,7 +96,7 @@ public sealed class SecureEnsembleTests : IDisposable
         {
             Observers = new HashSet<long> { 3 },
             ObserverMasters = true,
-            Configuration = new Dictionary<string, string>(ProgramEnsembleOptions.Steady) { ["coordination.bindCertificateToServerId"] = "true" },
+            Configuration = new Dictionary<string, string> { ["coordination.bindCertificateToServerId"] = "true" },
             SystemProperties = _credentials.SystemProperties,
         });
         (ProgramMember first, ProgramMember observer) = (ensemble.Members[0], ensemble.Members[2]);
@@ -146,7 +146,7 @@ public sealed class SecureEnsembleTests : IDisposable
             await load.PauseAsync();
             await Eventually.HoldsAsync(
                 async () => !caughtUp.Except((await member.AskAsync("mntr", Cancellation)).Split('\n'), StringComparer.Ordinal).Any(),
-                ProgramEnsemble.Patience,
+                Hang.Limit,
                 () => $"An Apache follower has not acknowledged everything to {member}",
                 Cancellation);
         }
@@ -185,7 +185,7 @@ public sealed class SecureEnsembleTests : IDisposable
 
     private static Task LogsAsync(ProgramMember member, string text) => Eventually.HoldsAsync(
         () => member.Process.Output.Contains(text, StringComparison.Ordinal) || member.Process.Error.Contains(text, StringComparison.Ordinal),
-        ProgramEnsemble.Patience,
+        Hang.Limit,
         () => $"'{text}' is not in the log of {member}",
         Cancellation);
 
@@ -198,7 +198,6 @@ public sealed class SecureEnsembleTests : IDisposable
         return ProgramEnsemble.Create(new ProgramEnsembleOptions
         {
             Kinds = kinds,
-            Configuration = ProgramEnsembleOptions.Steady,
             SystemProperties = _credentials.SystemProperties,
         });
     }

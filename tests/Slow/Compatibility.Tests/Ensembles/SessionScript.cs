@@ -8,8 +8,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>What clients ask members of an ensemble about sessions, and a protocol of all that comes back, without what chance decides.</summary>
 internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
     private readonly List<RawClient> _clients = [];
     private readonly Dictionary<long, string> _names = [];
 
@@ -109,7 +107,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
                 return false;
             }
         },
-        Patience,
+        Hang.Limit,
         member.ToString,
         TestContext.Current.CancellationToken);
 

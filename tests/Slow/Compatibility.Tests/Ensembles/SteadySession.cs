@@ -14,7 +14,10 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
     private RawClient? _client;
-    private int _next = Random.Shared.Next(3);
+    private static int _created;
+
+    // Successive sessions begin at different members.
+    private int _next = Interlocked.Increment(ref _created);
 
     /// <summary>The session's number; 0 before the first connection.</summary>
     public long Id { get; private set; }
@@ -65,7 +68,7 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
     public async Task<RawReply> InsistAsync<TRequest>(OpCode operation, TRequest request)
         where TRequest : IJuteRecord<TRequest>
     {
-        using CancellationTokenSource limit = new(ProgramEnsemble.Patience);
+        using CancellationTokenSource limit = new(Hang.Limit);
         while (true)
         {
             try
@@ -121,7 +124,7 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
 
     private async Task<RawClient> ConnectAsync()
     {
-        using CancellationTokenSource limit = new(ProgramEnsemble.Patience);
+        using CancellationTokenSource limit = new(Hang.Limit);
         while (true)
         {
             if (limit.IsCancellationRequested)

@@ -39,7 +39,7 @@ internal sealed class WatchWitness : IDisposable
                 await _watching;
             return Volatile.Read(ref _version) >= version;
         },
-        ProgramEnsemble.Patience,
+        Hang.Limit,
         () => $"the watch on {_path} is said to be set and has not fired: version {_version} is known, there is {version}",
         TestContext.Current.CancellationToken);
 

@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Recipes that must not meet on one path. Each is shown to go wrong; docs/compatibility.md has the same list, with what to do instead.</summary>
 internal static class IncompatiblePairs
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     /// <summary>The rows of the table: each makes the mistake on a path of its own, Curator being the first peer and kazoo the second.</summary>
     public static IReadOnlyDictionary<string, Func<RecipeScene, string, Task>> All { get; } =
         new Dictionary<string, Func<RecipeScene, string, Task>>(StringComparer.Ordinal)
@@ -24,14 +22,14 @@ internal static class IncompatiblePairs
                 Assert.Equal("True", await scene[1].AskAsync($"patient-lock-try {path}"));
                 foreach (ContenderNaming naming in (ContenderNaming[])[ContenderNaming.Curator, ContenderNaming.Medallion])
                 {
-                    await using IDistributedLockHandle held = await scene.Client.CreateLock(path, new() { Naming = naming }).AcquireAsync(Limit);
+                    await using IDistributedLockHandle held = await scene.Client.CreateLock(path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
                     Assert.True(await held.ConfirmAsync());
                 }
             },
             ["ZooKeeper's own `WriteLock`, also that of ZooKeeperNetEx; our lock or Curator's"] = static async (scene, path) =>
             {
                 Assert.Equal("true", await scene[0].AskAsync($"write-lock-try {path}"));
-                await using IDistributedLockHandle held = await scene.Client.CreateLock(path).AcquireAsync(Limit);
+                await using IDistributedLockHandle held = await scene.Client.CreateLock(path).AcquireAsync(Hang.Limit);
                 Assert.True(await held.ConfirmAsync());
             },
             ["our lock with `ContenderNaming.Kazoo`; Curator's"] = static async (scene, path) =>
@@ -101,7 +99,7 @@ internal static class IncompatiblePairs
     private static async Task WaitForEachOtherAsync(RecipeScene scene, string path)
     {
         IDistributedReaderWriterLock shared = scene.Client.CreateReaderWriterLock(path, new() { Naming = ContenderNaming.Kazoo });
-        await using IDistributedWriteLockHandle first = await shared.AcquireWriteLockAsync(Limit);
+        await using IDistributedWriteLockHandle first = await shared.AcquireWriteLockAsync(Hang.Limit);
         Task<string> reads = scene[1].AskAsync($"read-among {path}");
         await UntilContendersAsync(scene.Client, path, 2);
         using CancellationTokenSource enough = new();
@@ -117,7 +115,7 @@ internal static class IncompatiblePairs
 
     private static async Task UntilContendersAsync(CoordinationClient client, string path, int count)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
         {
             if (view.Current?.Names.Count == count)
@@ -131,14 +129,14 @@ internal static class IncompatiblePairs
         await scene[0].HearOfAsync("writes");
 
         // The reader stands behind us in the queue, and reads all the same.
-        await using IDistributedWriteLockHandle writes = await scene.Client.CreateReaderWriterLock(path).AcquireWriteLockAsync(Limit);
+        await using IDistributedWriteLockHandle writes = await scene.Client.CreateReaderWriterLock(path).AcquireWriteLockAsync(Hang.Limit);
         Assert.Equal("reads", await reads);
         Assert.True(await writes.ConfirmAsync());
     }
 
     private static async Task TakeFromUnderOurHandsAsync(RecipeScene scene, string path)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         IDistributedQueue queue = scene.Client.CreateQueue(path);
         await queue.PutAsync("job"u8.ToArray(), cancellationToken: limit.Token);
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync(limit.Token).GetAsyncEnumerator(limit.Token);

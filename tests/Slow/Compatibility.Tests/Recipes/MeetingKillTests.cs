@@ -9,7 +9,6 @@ namespace Coordination.Compatibility.Tests;
 public sealed class MeetingKillTests
 {
     private const string Path = "/meeting";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly Peer[] Languages = [Peer.Curator, Peer.Kazoo];
 
     [Theory]
@@ -30,7 +29,7 @@ public sealed class MeetingKillTests
         await UntilInsideAsync(scene.Client, 0);
 
         Task<string> theirs = scene[other].AskAsync($"meeting-enter {Path} 3");
-        Task<IBarrierStay> ours = meeting.EnterAsync(Limit).AsTask();
+        Task<IBarrierStay> ours = meeting.EnterAsync(Hang.Limit).AsTask();
         await UntilInsideAsync(scene.Client, 2);
         Assert.False(theirs.IsCompleted || ours.IsCompleted);
         Assert.Equal("entered", await scene[victim].AskAsync($"meeting-enter {Path} 3"));
@@ -39,7 +38,7 @@ public sealed class MeetingKillTests
 
         await scene.ReplaceAsync(victim, killed);
         Task<string> leaving = scene[other].AskAsync($"meeting-leave {Path}");
-        await stay.LeaveAsync(Limit);
+        await stay.LeaveAsync(Hang.Limit);
         Assert.Equal("left", await leaving);
         await UntilInsideAsync(scene.Client, 0);
     }
@@ -55,7 +54,7 @@ public sealed class MeetingKillTests
         await using var ours = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(6));
         Task<string[]> entering = Task.WhenAll(scene[0].AskAsync($"meeting-enter {Path} 3"), scene[1].AskAsync($"meeting-enter {Path} 3"));
         await UntilInsideAsync(scene.Client, 2);
-        await using IBarrierStay stay = await ours.CreateDoubleBarrier(Path, 3).EnterAsync(Limit);
+        await using IBarrierStay stay = await ours.CreateDoubleBarrier(Path, 3).EnterAsync(Hang.Limit);
         Assert.Equal(["entered", "entered"], await entering);
         CancellationToken lost = ours.Session.Lost;
 
@@ -82,15 +81,15 @@ public sealed class MeetingKillTests
         // and kazoo, which deletes that znode when it starts to leave, would wait for it forever.
         Task counted = ListingAnsweredAsync(proxy);
         Task<string> stopped = still.AskAsync($"meeting-enter {Path} 3");
-        await counted.WaitAsync(Limit);
+        await counted.WaitAsync(Hang.Limit);
         Task<string> theirs = other.AskAsync($"meeting-enter {Path} 3");
         await UntilInsideAsync(scene.Client, 2);
 
         still.Signal(PosixSignalNumber.Stop);
-        await using IBarrierStay stay = await scene.Client.CreateDoubleBarrier(Path, 3).EnterAsync(Limit);
+        await using IBarrierStay stay = await scene.Client.CreateDoubleBarrier(Path, 3).EnterAsync(Hang.Limit);
         Assert.Equal("entered", await theirs);
         Task<string> leaving = other.AskAsync($"meeting-leave {Path}");
-        Task left = stay.LeaveAsync(Limit).AsTask();
+        Task left = stay.LeaveAsync(Hang.Limit).AsTask();
         var pause = Task.Delay(TimeSpan.FromSeconds(1));
         Assert.Same(pause, await Task.WhenAny(leaving, left, pause));
         still.Signal(PosixSignalNumber.Continue);
@@ -121,7 +120,7 @@ public sealed class MeetingKillTests
 
     private static async Task UntilInsideAsync(CoordinationClient client, int count)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await foreach (ChildrenView view in client.WatchChildrenAsync(Path, limit.Token))
         {
             if ((view.Current?.Names.Count(static name => name != "ready") ?? 0) == count)

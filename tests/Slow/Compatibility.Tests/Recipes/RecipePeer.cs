@@ -6,9 +6,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>A program of another language that carries out its own recipes on request: Curator's or kazoo's.</summary>
 internal sealed class RecipePeer : IAsyncDisposable
 {
-    /// <summary>Generous: on a busy machine Java alone takes a minute to compile and start the program.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     private readonly RunningProcess _process;
     private int _asked;
 
@@ -74,5 +71,5 @@ internal sealed class RecipePeer : IAsyncDisposable
     private Task<string> HearAsync(string beginning) => HearAsync(line => line.StartsWith(beginning, StringComparison.Ordinal));
 
     private Task<string> HearAsync(Func<string, bool> wanted) =>
-        _process.WaitForLineAsync(wanted, Limit, TestContext.Current.CancellationToken);
+        _process.WaitForLineAsync(wanted, Hang.Limit, TestContext.Current.CancellationToken);
 }

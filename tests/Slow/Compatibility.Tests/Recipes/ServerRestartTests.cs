@@ -12,8 +12,6 @@ public sealed class ServerRestartTests
     /// <summary>How long sessions live, in seconds: far longer than a server takes to start on a busy machine.</summary>
     private const int SessionTimeout = 30;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     [Fact]
     public async Task Who_holds_a_lock_goes_on_holding_it_and_the_others_follow_in_their_order()
     {
@@ -30,7 +28,7 @@ public sealed class ServerRestartTests
         [
             StepsOf(curator),
             StepsOf(kazoo),
-            (async () => ours = await mutex.AcquireAsync(Limit), async () => await ours!.DisposeAsync()),
+            (async () => ours = await mutex.AcquireAsync(Hang.Limit), async () => await ours!.DisposeAsync()),
         ];
 
         // Each of them holds once when the server dies, and waits twice.
@@ -70,7 +68,7 @@ public sealed class ServerRestartTests
 
     private static async Task UntilContendersAsync(CoordinationClient client, int count)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await foreach (ChildrenView view in client.WatchChildrenAsync(Path, limit.Token))
         {
             if (view.Current?.Names.Count == count)

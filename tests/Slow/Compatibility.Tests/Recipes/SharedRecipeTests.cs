@@ -12,7 +12,6 @@ namespace Coordination.Compatibility.Tests;
 public sealed class SharedRecipeTests
 {
     private const int Each = 50;
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     private IBarrierStay? _stay;
 
@@ -61,7 +60,7 @@ public sealed class SharedRecipeTests
         await using ISharedValue<string> text = scene.Client.CreateSharedText("/text");
         Versioned<string> ours = await text.SetAsync("dotnet");
         Assert.Equal("dotnet", await scene[0].AskAsync("value-set /text java"));
-        await text.FirstAsync(static v => v.Value == "java").Timeout(Limit).ToTask();
+        await text.FirstAsync(static v => v.Value == "java").Timeout(Hang.Limit).ToTask();
         Assert.Null(await text.TrySetAsync(ours, "late"));
     }
 
@@ -85,7 +84,7 @@ public sealed class SharedRecipeTests
         {
             await scene[closes].AskAsync("barrier-set /gate");
             await scene.Client.SyncAsync("/gate");
-            Task ours = gate.WaitAsync(Limit).AsTask();
+            Task ours = gate.WaitAsync(Hang.Limit).AsTask();
             await Assert.ThrowsAsync<TimeoutException>(async () => await gate.WaitAsync(TimeSpan.FromMilliseconds(100)));
             Assert.False(ours.IsCompleted);
             Assert.Equal("removed", await scene[opens].AskAsync("barrier-remove /gate"));
@@ -107,13 +106,13 @@ public sealed class SharedRecipeTests
             [
                 async () => Assert.Equal("entered", await scene[0].AskAsync("meeting-enter /meeting 3")),
                 async () => Assert.Equal("entered", await scene[1].AskAsync("meeting-enter /meeting 3")),
-                async () => _stay = await meeting.EnterAsync(Limit),
+                async () => _stay = await meeting.EnterAsync(Hang.Limit),
             ];
             Func<Task>[] leave =
             [
                 async () => Assert.Equal("left", await scene[0].AskAsync("meeting-leave /meeting")),
                 async () => Assert.Equal("left", await scene[1].AskAsync("meeting-leave /meeting")),
-                async () => await _stay!.LeaveAsync(Limit),
+                async () => await _stay!.LeaveAsync(Hang.Limit),
             ];
             Task[] entering = [.. enter.Where((_, i) => i != last).Select(static e => e())];
             await UntilChildrenAsync(scene.Client, "/meeting", static n => n == 2);
@@ -141,17 +140,17 @@ public sealed class SharedRecipeTests
         await ours.WaitUntilPresentAsync();
         await scene[0].AskAsync("group-join /group java 9090");
 
-        await group.FirstAsync(static v => v.Members.Count == 2).Timeout(Limit).ToTask();
+        await group.FirstAsync(static v => v.Members.Count == 2).Timeout(Hang.Limit).ToTask();
         Assert.Equal(
             [("dotnet", "8080"), ("java", "9090")],
             (await group.GetMembersAsync()).Select(static m => (m.Id, Encoding.UTF8.GetString(m.Data.Span))));
         await Eventually.HoldsAsync(
-            async () => await scene[0].AskAsync("group-list /group") == "dotnet=8080;java=9090;", Limit, static () => "Curator sees both");
+            async () => await scene[0].AskAsync("group-list /group") == "dotnet=8080;java=9090;", Hang.Limit, static () => "Curator sees both");
         await ours.DisposeAsync();
         await Eventually.HoldsAsync(
-            async () => await scene[0].AskAsync("group-list /group") == "java=9090;", Limit, static () => "Curator sees one go");
+            async () => await scene[0].AskAsync("group-list /group") == "java=9090;", Hang.Limit, static () => "Curator sees one go");
         await scene[0].AskAsync("group-leave /group");
-        await group.FirstAsync(static v => v.Members.Count == 0).Timeout(Limit).ToTask();
+        await group.FirstAsync(static v => v.Members.Count == 0).Timeout(Hang.Limit).ToTask();
     }
 
     [Theory]
@@ -164,7 +163,7 @@ public sealed class SharedRecipeTests
 
         Assert.Equal("2", await scene[0].AskAsync("leases-take /leases 3 2 60000"));
         Assert.Null(await semaphore.TryAcquireAsync(2));
-        Task<IDistributedSemaphoreLeases> waiting = semaphore.AcquireAsync(2, Limit).AsTask();
+        Task<IDistributedSemaphoreLeases> waiting = semaphore.AcquireAsync(2, Hang.Limit).AsTask();
         await UntilChildrenAsync(scene.Client, "/leases/leases", static n => n == 4);
         Assert.False(waiting.IsCompleted);
         Assert.Equal("returned", await scene[0].AskAsync("leases-return /leases"));
@@ -189,7 +188,7 @@ public sealed class SharedRecipeTests
         Assert.Equal("left", await scene[0].AskAsync("ttl-leave /kept/ttl"));
         int touched = (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version;
         await Eventually.HoldsAsync(
-            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1, Limit, static () => "we touch it");
+            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1, Hang.Limit, static () => "we touch it");
 
         Znode znode = (await scene.Client.TryGetAsync("/kept/ttl"))!;
         Assert.Equal((czxid, "dotnet"), (znode.Stat.Czxid, Encoding.UTF8.GetString(znode.Data.Span)));
@@ -232,7 +231,7 @@ public sealed class SharedRecipeTests
 
     private static async Task<List<string>> TakeAsync(IDistributedQueue queue, int count)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         var taken = new List<string>();
         await foreach (IQueueItem item in queue.TakeAsync(limit.Token))
         {
@@ -251,7 +250,7 @@ public sealed class SharedRecipeTests
 
     private static async Task UntilChildrenAsync(CoordinationClient client, string path, Func<int, bool> wanted)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
         {
             if (wanted(view.Current?.Names.Count ?? 0))

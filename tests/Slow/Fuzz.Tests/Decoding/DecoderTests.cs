@@ -13,7 +13,7 @@ public sealed class DecoderTests
     [Fact]
     public async Task The_codec_refuses_exactly_what_is_no_record_and_writes_the_rest_back()
     {
-        int first = FuzzSeed.Of(nameof(DecoderTests));
+        int first = ProofSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
         DecoderFigures[] figures = await Task.WhenAll(Enumerable.Range(0, threads).Select(thread =>
             Task.Factory.StartNew(

@@ -11,7 +11,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Nothing_that_arrives_breaks_a_rule_of_the_server()
     {
-        int first = FuzzSeed.Of(nameof(ReplicaTests));
+        int first = ProofSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
         ReplicaFuzzer[] fuzzers = [.. Enumerable.Range(0, threads).Select(thread => new ReplicaFuzzer(first + (thread * 1_000_000), static () => new FuzzWorld()))];
         long started = Stopwatch.GetTimestamp();

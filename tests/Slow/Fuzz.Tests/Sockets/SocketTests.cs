@@ -19,7 +19,7 @@ public sealed class SocketTests
     [Fact]
     public async Task A_healthy_client_is_served_while_others_send_garbage_and_their_resources_are_freed()
     {
-        int seed = FuzzSeed.Of(nameof(SocketTests));
+        int seed = ProofSeed.Value;
         await using OwnServer server = await ServerVitals.StartAsync(tickTime: 1000, Cancellation);
         using RawClient healthy = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port), 30_000);
         await healthy.CallAsync(OpCode.Create, new CreateRequest("/healthy", [1], Acl.Open, CreateMode.Persistent));
@@ -40,7 +40,7 @@ public sealed class SocketTests
         await stop.CancelAsync();
         await Task.WhenAll(running);
 
-        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptors + 2, TimeSpan.FromSeconds(30), () => $"{server.Descriptors()} descriptors", Cancellation);
+        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptors + 2, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
         await SessionsEndAsync(server);
         long received = Figure(await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation), "zk_packets_received");
         TestContext.Current.SendDiagnosticMessage(
@@ -83,7 +83,7 @@ public sealed class SocketTests
             string figures = await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation);
             return Figure(figures, "zk_global_sessions") <= 1 && Figure(figures, "zk_watch_count") == 0 && Figure(figures, "zk_ephemerals_count") == 0;
         },
-        TimeSpan.FromSeconds(30),
+        Hang.Limit,
         server.Describe,
         Cancellation);
 

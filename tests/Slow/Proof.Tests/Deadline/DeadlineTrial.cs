@@ -59,7 +59,6 @@ internal sealed record DeadlineOutcome(DeadlinePlan Plan, TimeSpan BlackHoled, T
 internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan plan)
 {
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
 
     /// <summary>One trial with our client as the holder.</summary>
     public async Task<DeadlineOutcome> RunAsync(CancellationToken cancellationToken)
@@ -105,11 +104,11 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         TimeSpan acquired;
         try
         {
-            acquired = await rival.WaitAsync(Patience, cancellationToken);
+            acquired = await rival.WaitAsync(Hang.Limit, cancellationToken);
         }
         catch (TimeoutException e)
         {
-            throw new TimeoutException($"The rival has not acquired within {Patience}; token fired: {fired.Task.IsCompleted}; {plan}", e);
+            throw new TimeoutException($"The rival has not acquired within {Hang.Limit}; token fired: {fired.Task.IsCompleted}; {plan}", e);
         }
 
         // Too late is a violation; how much too late is worth knowing.

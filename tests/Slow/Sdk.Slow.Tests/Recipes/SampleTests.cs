@@ -8,8 +8,6 @@ public sealed class SampleTests
 {
     private const int LongestSample = 60;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-
     private static string Samples { get; } = Path.Combine(Root(), "samples");
 
     public static TheoryData<string> ConsoleSamples =>
@@ -60,11 +58,11 @@ public sealed class SampleTests
     public async Task LiveConfiguration_sample_applies_typed_values_and_survives_an_invalid_one()
     {
         await using RunningProcess process = Start("LiveConfiguration");
-        await process.WaitForLineAsync(static line => line == "VAT is now 19%", Limit, TestContext.Current.CancellationToken);
+        await process.WaitForLineAsync(static line => line == "VAT is now 19%", Hang.Limit, TestContext.Current.CancellationToken);
         await process.WriteInputAsync("7\n");
-        await process.WaitForLineAsync(static line => line == "VAT is now 7%", Limit, TestContext.Current.CancellationToken);
+        await process.WaitForLineAsync(static line => line == "VAT is now 7%", Hang.Limit, TestContext.Current.CancellationToken);
         await process.WriteInputAsync("abc\n8\n");
-        await process.WaitForLineAsync(static line => line == "VAT is now 8%", Limit, TestContext.Current.CancellationToken);
+        await process.WaitForLineAsync(static line => line == "VAT is now 8%", Hang.Limit, TestContext.Current.CancellationToken);
         process.CloseInput();
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Equal(0, process.ExitCode);
@@ -78,20 +76,20 @@ public sealed class SampleTests
         await CountsAsync(first, 2);
         await using RunningProcess second = Start("ElectedWorker", "--connect", server.ConnectionString);
         await second.WaitForLineAsync(
-            static line => line.StartsWith("To add a process", StringComparison.Ordinal), Limit, TestContext.Current.CancellationToken);
+            static line => line.StartsWith("To add a process", StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
         Assert.DoesNotContain("Elected leader", second.Output, StringComparison.Ordinal);
 
-        Assert.True(await first.StopAsync(Limit));
+        Assert.True(await first.StopAsync(Hang.Limit));
         int last = first.Output.Split("Counted to ").Length;
         await CountsAsync(second, last);
 
         static Task CountsAsync(RunningProcess process, int value) =>
-            process.WaitForLineAsync(line => line == $"Counted to {value}.", Limit, TestContext.Current.CancellationToken);
+            process.WaitForLineAsync(line => line == $"Counted to {value}.", Hang.Limit, TestContext.Current.CancellationToken);
     }
 
     private static async Task<string[]> RunAsync(string sample) =>
         (await ProcessRunner.CheckAsync(
-            "dotnet", [Assembly(sample)], new ProcessOptions { Timeout = Limit }, TestContext.Current.CancellationToken))
+            "dotnet", [Assembly(sample)], new ProcessOptions { Timeout = Hang.Limit }, TestContext.Current.CancellationToken))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     private static RunningProcess Start(string sample, params string[] arguments) =>

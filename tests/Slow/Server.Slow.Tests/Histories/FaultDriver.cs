@@ -5,14 +5,12 @@ namespace Coordination.Server.Tests.Histories;
 /// <summary>Lets one thing after the other happen to an ensemble; each is over, and all members serve, when the next begins.</summary>
 internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog log)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
-
     private readonly Random _random = new(seed);
     private bool _hasBegun;
 
     public async Task NextAsync(CancellationToken cancellationToken)
     {
-        EmbeddedMember leader = await ensemble.WaitForLeaderAsync(cancellationToken).AsTask().WaitAsync(Limit, cancellationToken);
+        EmbeddedMember leader = await ensemble.WaitForLeaderAsync(cancellationToken).AsTask().WaitAsync(Hang.Limit, cancellationToken);
         bool isFirst = !_hasBegun;
         _hasBegun = true;
         EmbeddedMember victim = !isFirst && _random.Next(3) == 0 ? ensemble.Members[_random.Next(ensemble.Members.Count)] : leader;
@@ -49,7 +47,7 @@ internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog
         }
 
         foreach (EmbeddedMember member in ensemble.Members)
-            await ensemble.WaitForMemberAsync(member.Id, cancellationToken).AsTask().WaitAsync(Limit, cancellationToken);
+            await ensemble.WaitForMemberAsync(member.Id, cancellationToken).AsTask().WaitAsync(Hang.Limit, cancellationToken);
         await PauseAsync(400, cancellationToken);
     }
 

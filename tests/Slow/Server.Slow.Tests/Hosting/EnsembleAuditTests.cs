@@ -30,7 +30,7 @@ public sealed class EnsembleAuditTests
         string closed = $"Session 0x{client.Session.SessionId:x} closed";
         await Eventually.HoldsAsync(
             () => Count("OrExpire\tznode=/e0000000000\t") == 3 && Count(closed) > 0,
-            TimeSpan.FromMinutes(1), () => string.Join('\n', log.Lines), cancellation);
+            Hang.Limit, () => string.Join('\n', log.Lines), cancellation);
 
         Assert.Equal(1, Count("operation=create\tznode=/e0000000000\tznode_type=ephemeral_sequential\tresult=success"));
         Assert.Equal(1, Count("operation=create\tznode=/none/a\tznode_type=persistent\tresult=failure"));

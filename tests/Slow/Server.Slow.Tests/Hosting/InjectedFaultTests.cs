@@ -32,7 +32,7 @@ public sealed class InjectedFaultTests : IDisposable
         Peers.Require(Peer.Strace);
         await StartAndEndAsync();
         int rounds = ProofScale.Of(4, 8, 80);
-        int seed = Random.Shared.Next();
+        int seed = ProofSeed.Value;
         Random random = new(seed);
         for (int round = 0; round < rounds; round++)
         {

@@ -9,7 +9,6 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueSize = 100_000;
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private readonly MemberLog _log = new();
 
@@ -50,7 +49,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
 
         int before = _log.ToString().Length;
         await ensemble.RestartAsync(follower.Id);
-        await ensemble.WaitForMemberAsync(follower.Id).AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await ensemble.WaitForMemberAsync(follower.Id).AsTask().WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         string said = _log.ToString()[before..];
         int asked = said.IndexOf("AskFiles from", StringComparison.Ordinal);
         Assert.True(asked >= 0, "What it missed was in memory.");

@@ -9,8 +9,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>What other processes can do to the directories and files of a server.</summary>
 public sealed class OtherProcessTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();
@@ -44,7 +42,7 @@ public sealed class OtherProcessTests : IDisposable
 
         Task<TestServer> starting = Task.Run(() => TestServer.StartAsync(TestServer.Options(_directory.Path)), TestContext.Current.CancellationToken);
         StorageException refusal = await Assert.ThrowsAnyAsync<StorageException>(
-            () => starting.WaitAsync(Patience, TestContext.Current.CancellationToken));
+            () => starting.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken));
         Assert.Contains(path, refusal.Message, StringComparison.Ordinal);
         Assert.Contains("not a regular file", refusal.Message, StringComparison.Ordinal);
     }

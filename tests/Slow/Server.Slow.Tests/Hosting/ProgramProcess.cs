@@ -7,8 +7,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>The standalone program in a process of its own, under whatever is to be put in front of it.</summary>
 internal sealed partial class ProgramProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private ProgramProcess(RunningProcess process) => Process = process;
 
     /// <summary>The program, or what was put in front of it.</summary>
@@ -35,7 +33,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         try
         {
             string serving = await Process.WaitForLineAsync(
-                static text => Endpoint().IsMatch(text), Patience, TestContext.Current.CancellationToken);
+                static text => Endpoint().IsMatch(text), Hang.Limit, TestContext.Current.CancellationToken);
             return IPEndPoint.Parse(Endpoint().Match(serving).Groups["endpoint"].Value);
         }
         catch (InvalidOperationException exception)
@@ -57,7 +55,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
     /// <summary>Waits for its end.</summary>
     public async Task<int> ExitCodeAsync()
     {
-        await Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         return Process.ExitCode;
     }
 

@@ -8,8 +8,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>The standalone program as an operator meets it: a process, signals and exit codes.</summary>
 public sealed partial class ProgramTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();
@@ -23,7 +21,7 @@ public sealed partial class ProgramTests : IDisposable
         for (int i = 0; i < 1000; i++)
             clients.Add(await RawClient.ConnectAsync(endpoint, 30_000));
 
-        Assert.True(await server.StopAsync(Patience));
+        Assert.True(await server.StopAsync(Hang.Limit));
         Assert.Equal(0, server.ExitCode);
         foreach (RawClient client in clients)
         {
@@ -66,7 +64,7 @@ public sealed partial class ProgramTests : IDisposable
         (RunningProcess process, _) = await StartAsync();
         await using RunningProcess first = process;
         await using RunningProcess second = Run(WriteConfiguration(""));
-        await second.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await second.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Assert.Equal(3, second.ExitCode);
         Assert.Contains($"{first.Id}", second.Error, StringComparison.Ordinal);
     }
@@ -78,7 +76,7 @@ public sealed partial class ProgramTests : IDisposable
     public async Task A_start_that_cannot_work_ends_with_its_code_and_says_why(string line, int code)
     {
         await using RunningProcess server = Run(WriteConfiguration(line));
-        await server.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await server.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Assert.True(server.ExitCode == code, $"{server.ExitCode}\n{server.Error}");
         Assert.NotEmpty(server.Error);
     }
@@ -102,7 +100,7 @@ public sealed partial class ProgramTests : IDisposable
         await File.WriteAllBytesAsync(log, bytes, TestContext.Current.CancellationToken);
 
         await using RunningProcess again = Run(WriteConfiguration(""));
-        await again.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await again.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Assert.Equal(4, again.ExitCode);
         Assert.Contains(log, again.Error, StringComparison.Ordinal);
     }
@@ -133,7 +131,7 @@ public sealed partial class ProgramTests : IDisposable
         for (int i = 0; i < 100; i++)
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/n{i}", [1])).Header.Error);
         strangers.ForEach(static stranger => stranger.Dispose());
-        Assert.True(await server.StopAsync(Patience));
+        Assert.True(await server.StopAsync(Hang.Limit));
         Assert.Equal(0, server.ExitCode);
     }
 
@@ -148,7 +146,7 @@ public sealed partial class ProgramTests : IDisposable
         await File.WriteAllTextAsync(file, $"clientPort=0\ndataDir={_directory.Combine("data")}\n", TestContext.Current.CancellationToken);
         await using RunningProcess server = RunningProcess.Start("env", ["DOTNET_SYSTEM_NET_DISABLEIPV6=1", .. ServerProgram.Command, file]);
         string serving = await server.WaitForLineAsync(
-            text => text.Contains("Serving ", StringComparison.Ordinal), Patience, TestContext.Current.CancellationToken);
+            text => text.Contains("Serving ", StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
         Assert.Contains("Serving 0.0.0.0:", serving, StringComparison.Ordinal);
     }
 
@@ -164,7 +162,7 @@ public sealed partial class ProgramTests : IDisposable
     {
         RunningProcess process = Run(WriteConfiguration(line), descriptors);
         string serving = await process.WaitForLineAsync(
-            text => text.Contains("Serving ", StringComparison.Ordinal), Patience, TestContext.Current.CancellationToken);
+            text => text.Contains("Serving ", StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
         return (process, IPEndPoint.Parse(Endpoint().Match(serving).Groups["endpoint"].Value));
     }
 

@@ -14,7 +14,6 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class StopUnderLoadTests : IDisposable
 {
     private const int Writers = 6;
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     private readonly TempDirectory _directory = new();
     private readonly int[] _acknowledged = new int[Writers];
@@ -41,19 +40,19 @@ public sealed class StopUnderLoadTests : IDisposable
         int rounds = ProofScale.Of(3, 3, 5);
         for (int round = 0; round < rounds; round++)
         {
-            TestServer server = await TestServer.StartAsync(options, disk).WaitAsync(Limit);
+            TestServer server = await TestServer.StartAsync(options, disk).WaitAsync(Hang.Limit);
             await VerifyAsync(server);
             Task[] writers = [.. Enumerable.Range(0, Writers).Select(number => Task.Run(() => WriteAsync(server, number)))];
             await WrittenAsync(20 + (round * 7));
             if (round % 2 == 0)
-                await server.Host.StopAsync(CancellationToken.None).WaitAsync(Limit);
+                await server.Host.StopAsync(CancellationToken.None).WaitAsync(Hang.Limit);
             else
-                await server.Host.KillAsync().WaitAsync(Limit);
+                await server.Host.KillAsync().WaitAsync(Hang.Limit);
             Assert.True(round % 2 != 0 == server.Host.Faulted.IsCompleted, string.Join("\n", server.Log));
-            await Task.WhenAll(writers).WaitAsync(Limit);
+            await Task.WhenAll(writers).WaitAsync(Hang.Limit);
         }
 
-        await using TestServer last = await TestServer.StartAsync(options, disk).WaitAsync(Limit);
+        await using TestServer last = await TestServer.StartAsync(options, disk).WaitAsync(Hang.Limit);
         await VerifyAsync(last);
         Assert.All(_acknowledged, static count => Assert.True(count > 0, "a writer never got a word"));
     }
@@ -71,14 +70,14 @@ public sealed class StopUnderLoadTests : IDisposable
             CoordinationServerOptions options = TestServer.Options(directory.Path, transport);
             options.TickTime = TimeSpan.FromMilliseconds(1);
             options.Sync = SyncStrategy.Thread;
-            TestServer server = await TestServer.StartAsync(options).WaitAsync(Limit);
+            TestServer server = await TestServer.StartAsync(options).WaitAsync(Hang.Limit);
             for (int i = 0; i < 60; i++)
             {
                 using RawClient client = await server.ConnectAsync(30 + i);
                 await client.SendAsync(OpCode.Create, RawRequests.Create($"/e{i}", [], CreateMode.Ephemeral));
             }
 
-            await server.Host.StopAsync(CancellationToken.None).WaitAsync(Limit);
+            await server.Host.StopAsync(CancellationToken.None).WaitAsync(Hang.Limit);
             Assert.False(server.Host.Faulted.IsCompleted, string.Join("\n", server.Log));
         }
     }
@@ -87,13 +86,13 @@ public sealed class StopUnderLoadTests : IDisposable
     public async Task Whoever_loses_patience_with_a_stop_has_it_at_once_and_in_order()
     {
         FailingDisk disk = new() { Delay = static () => 20 };
-        TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), disk).WaitAsync(Limit);
+        TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), disk).WaitAsync(Hang.Limit);
         using RawClient client = await server.ConnectAsync();
         for (int i = 0; i < 50; i++)
             await client.SendAsync(OpCode.Create, RawRequests.Create($"/n{i}", []));
-        await server.Host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(Limit);
+        await server.Host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(Hang.Limit);
         Assert.False(server.Host.Faulted.IsCompleted, string.Join("\n", server.Log));
-        await using TestServer again = await TestServer.StartAsync(TestServer.Options(_directory.Path)).WaitAsync(Limit);
+        await using TestServer again = await TestServer.StartAsync(TestServer.Options(_directory.Path)).WaitAsync(Hang.Limit);
         await again.ServesOthersAsync();
     }
 
@@ -107,7 +106,7 @@ public sealed class StopUnderLoadTests : IDisposable
         options.ContainerCheckInterval = TimeSpan.FromSeconds(1);
         options.ContainerMaxNeverUsed = TimeSpan.FromMilliseconds(1);
         options.ContainersPerMinute = 10_000;
-        TestServer server = await TestServer.StartAsync(options, new FailingDisk { Delay = static () => 20 }).WaitAsync(Limit);
+        TestServer server = await TestServer.StartAsync(options, new FailingDisk { Delay = static () => 20 }).WaitAsync(Hang.Limit);
         using RawClient client = await server.ConnectAsync();
         await client.CallAsync(OpCode.AddWatch, new AddWatchRequest("/", AddWatchMode.PersistentRecursive));
         for (int i = 0; i < Containers; i++)
@@ -123,8 +122,8 @@ public sealed class StopUnderLoadTests : IDisposable
                 isDeleting = true;
         }
 
-        await server.DisposeAsync().AsTask().WaitAsync(Limit);
-        await using TestServer again = await TestServer.StartAsync(TestServer.Options(_directory.Path)).WaitAsync(Limit);
+        await server.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
+        await using TestServer again = await TestServer.StartAsync(TestServer.Options(_directory.Path)).WaitAsync(Hang.Limit);
         using RawClient reader = await again.ConnectAsync();
         RawReply left = await reader.CallAsync(OpCode.GetChildren, new GetChildrenRequest("/", Watch: false));
         Assert.InRange(left.As<GetChildrenResponse>().Children!.Count, Containers / 2, Containers);
@@ -134,7 +133,7 @@ public sealed class StopUnderLoadTests : IDisposable
     private async Task WrittenAsync(int bursts)
     {
         for (int i = 0; i < bursts || _acknowledged.Contains(0); i++)
-            Assert.True(await _bursts.WaitAsync(Limit), "nothing is written");
+            Assert.True(await _bursts.WaitAsync(Hang.Limit), "nothing is written");
     }
 
     private async Task VerifyAsync(TestServer server)

@@ -10,6 +10,7 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 /// <summary>Faults for ensembles of real processes, and a writer that waits for them to recover.</summary>
 internal static class EnsembleFaults
 {
+    /// <summary>Shorter than the tick of 60 s that the failover tests set, so a recovery that waits for a tick fails.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(50);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

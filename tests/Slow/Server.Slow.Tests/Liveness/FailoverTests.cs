@@ -93,6 +93,6 @@ public sealed class FailoverTests
     }
 
     private static Task<ProgramEnsemble> StartAsync(int size, DividedNetwork? network = null) => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions { Kinds = [.. Enumerable.Repeat(MemberKind.Own, size)], TickTime = 60_000, Network = network },
+        new ProgramEnsembleOptions { Kinds = [.. Enumerable.Repeat(MemberKind.Own, size)], Steady = false, TickTime = 60_000, Network = network },
         Cancellation);
 }

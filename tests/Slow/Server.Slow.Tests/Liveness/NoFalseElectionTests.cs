@@ -153,6 +153,6 @@ public sealed class NoFalseElectionTests
     }
 
     private static Task<ProgramEnsemble> StartAsync() => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions { TickTime = 2000, SystemProperties = new Dictionary<string, string> { ["zookeeper.forceSnapshotSync"] = "true" } },
+        new ProgramEnsembleOptions { Steady = false, TickTime = 2000, SystemProperties = new Dictionary<string, string> { ["zookeeper.forceSnapshotSync"] = "true" } },
         Cancellation);
 }

@@ -15,6 +15,7 @@ public sealed class ObserverPromotionTests
         {
             Kinds = [MemberKind.Own, MemberKind.Own],
             Observers = new HashSet<long> { 2 },
+            Steady = false,
             TickTime = 60_000,
             Configuration = new Dictionary<string, string> { ["reconfigEnabled"] = "true", ["standaloneEnabled"] = "false", ["skipACL"] = "yes" },
         };

@@ -9,7 +9,6 @@ namespace Coordination.Server.Tests.Memory;
 internal sealed class CappedServers : IAsyncDisposable
 {
     private const int AddressInUse = 5;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly TempDirectory _home = new("memory-");
     private readonly RunningProcess?[] _processes;
@@ -100,7 +99,7 @@ internal sealed class CappedServers : IAsyncDisposable
                     && (zxids[leader]?.EndsWith("00000000", StringComparison.Ordinal) == true
                         || Array.TrueForAll(zxids, zxid => zxid == zxids[leader]));
             },
-            Patience,
+            Hang.Limit,
             ToString,
             Cancellation);
         return running[leader];
@@ -109,7 +108,7 @@ internal sealed class CappedServers : IAsyncDisposable
     public async Task<long> MonitorAsync(int server, string key) =>
         long.Parse(await ReadAsync(server, "mntr", $"{key}\t") ?? throw new InvalidOperationException(key), CultureInfo.InvariantCulture);
 
-    public Task LogsAsync(int server, string text) => this[server].WaitForTextAsync(text, Patience, Cancellation);
+    public Task LogsAsync(int server, string text) => this[server].WaitForTextAsync(text, Hang.Limit, Cancellation);
 
     public override string ToString() => string.Join('\n', All.Where(server => _processes[server] is not null).Select(server =>
         $"server {server + 1}:\n{string.Join('\n', $"{this[server].Output}{this[server].Error}".Split('\n').TakeLast(25))}"));

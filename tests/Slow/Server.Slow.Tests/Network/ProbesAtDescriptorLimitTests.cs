@@ -12,8 +12,6 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
 {
     private const int Descriptors = 640;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
     private readonly TempDirectory _directory = new();
     private readonly List<RawClient> _clients = [];
 
@@ -63,7 +61,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
 
     private static async Task<string> UrlAsync(ProgramProcess server, string message)
     {
-        string line = await server.Process.WaitForLineAsync(text => text.Contains(message, StringComparison.Ordinal), Limit, Cancellation);
+        string line = await server.Process.WaitForLineAsync(text => text.Contains(message, StringComparison.Ordinal), Hang.Limit, Cancellation);
         return line[line.IndexOf("http://", StringComparison.Ordinal)..];
     }
 
@@ -73,7 +71,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
         await probe.ConnectAsync(endpoint, Cancellation);
         await probe.GetStream().WriteAsync(Encoding.ASCII.GetBytes(command + "\n"), Cancellation);
         using StreamReader answer = new(probe.GetStream());
-        return await answer.ReadToEndAsync(Cancellation).WaitAsync(Limit, Cancellation);
+        return await answer.ReadToEndAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
     }
 
     private ProgramProcess Start(string settings)

@@ -60,7 +60,7 @@ public sealed class KeytoolTests : IDisposable
     private static async Task RunAsync(params string[] arguments)
     {
         ProcessResult result = await ProcessRunner.RunAsync(
-            Keytool, arguments, new ProcessOptions { Timeout = TimeSpan.FromMinutes(2) }, TestContext.Current.CancellationToken);
+            Keytool, arguments, new ProcessOptions { Timeout = Hang.Limit }, TestContext.Current.CancellationToken);
         Assert.True(result.ExitCode == 0, result.Everything);
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Coordination.Testing;
 using FsCheck;
 using FsCheck.Fluent;
@@ -10,9 +9,6 @@ namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 /// <summary>Scripts at random on both servers: the same answers, the same events, the same trees.</summary>
 public sealed class ScriptTests
 {
-    /// <summary>Replays one run: the number that a failure prints.</summary>
-    private const string SeedVariable = "COORDINATION_LOCKSTEP_SEED";
-
     private const int ScriptsPerRound = 20;
 
     private static readonly TimeSpan TimeForShrinking = TimeSpan.FromMinutes(1);
@@ -21,13 +17,11 @@ public sealed class ScriptTests
     public async Task Random_scripts_look_the_same_on_both_servers()
     {
         int operations = ProofScale.Of("COORDINATION_LOCKSTEP_OPERATIONS", quick: 6_000, middle: 200_000, full: 500_000);
-        int seed = Environment.GetEnvironmentVariable(SeedVariable) is { Length: > 0 } text
-            ? int.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture)
-            : Random.Shared.Next();
+        int seed = ProofSeed.Value;
 
         await using LockstepPair pair = await LockstepPair.StartAsync(TestContext.Current.CancellationToken);
         Exception? failure = await Task.Run(() => Record.Exception(() => Play(pair, seed, operations)));
-        Assert.True(failure is null, $"{SeedVariable}={seed}\n{failure}");
+        Assert.True(failure is null, $"{ProofSeed.Variable}={seed}\n{failure}");
         ProofReport.Line(
             $"random scripts on both servers: {pair.Operations} operations, {pair.Events} events, {pair.Znodes} znodes; answers "
             + string.Join(", ", pair.Codes.OrderByDescending(static code => code.Value).Select(static code => $"{code.Key} {code.Value}"))

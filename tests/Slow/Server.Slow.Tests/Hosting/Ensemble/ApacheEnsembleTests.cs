@@ -8,8 +8,6 @@ namespace Coordination.Server.Tests.Hosting.Ensemble;
 /// <summary>Ensembles of one of ours and two of Apache's servers.</summary>
 public sealed class ApacheEnsembleTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-
     [Theory]
     [InlineData(1, 2, 3, PeerState.Following)]
     [InlineData(9, 1, 2, PeerState.Leading)]
@@ -52,7 +50,7 @@ public sealed class ApacheEnsembleTests
 
     private static async Task ServesAsync(TestMember member, params ApachePeer[] others) => await Eventually.HoldsAsync(
         () => member.LookAsync(static replica => replica.IsServing),
-        Patience,
+        Hang.Limit,
         () => $"{string.Join('\n', member.Log.TakeLast(60))}\n{string.Join('\n', (object[])others)}",
         TestContext.Current.CancellationToken);
 
@@ -99,7 +97,7 @@ public sealed class ApacheEnsembleTests
                     return false;
                 }
             },
-            Patience,
+            Hang.Limit,
             () => "nobody serves there",
             TestContext.Current.CancellationToken);
         return client!;

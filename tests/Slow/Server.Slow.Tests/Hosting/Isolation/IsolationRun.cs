@@ -25,11 +25,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     public IsolationRun(ProgramEnsembleOptions? options = null)
     {
         LinuxOnly.Require();
-        options ??= new ProgramEnsembleOptions();
-        Ensemble = ProgramEnsemble.Create(options with
-        {
-            Configuration = ProgramEnsembleOptions.Steady.Concat(options.Configuration).ToDictionary(StringComparer.Ordinal),
-        });
+        Ensemble = ProgramEnsemble.Create(options ?? new ProgramEnsembleOptions());
     }
 
     public ProgramEnsemble Ensemble { get; }
@@ -171,7 +167,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     }
 
     public Task WaitAsync(Func<Task<bool>> condition, string failure) =>
-        Eventually.HoldsAsync(condition, ProgramEnsemble.Patience, () => $"{failure}\n{Ensemble}", Cancellation);
+        Eventually.HoldsAsync(condition, Hang.Limit, () => $"{failure}\n{Ensemble}", Cancellation);
 
     public ValueTask DisposeAsync() => Ensemble.DisposeAsync();
 

@@ -83,7 +83,7 @@ public sealed class RollingUpgradeTests
         public async Task StopAsync()
         {
             _isStopping = true;
-            await _writing.WaitAsync(ProgramEnsemble.Patience, Cancellation);
+            await _writing.WaitAsync(Hang.Limit, Cancellation);
         }
 
         public async ValueTask DisposeAsync()

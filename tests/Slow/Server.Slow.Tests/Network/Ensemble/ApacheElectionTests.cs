@@ -7,8 +7,6 @@ namespace Coordination.Server.Tests.Network.Ensemble;
 /// <summary>Elections among Apache's servers in which ours has a voice.</summary>
 public sealed class ApacheElectionTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     [Fact]
     public async Task Ours_votes_with_two_of_Apaches_and_finds_their_leader_before_and_after_a_failure()
     {
@@ -24,7 +22,7 @@ public sealed class ApacheElectionTests
             outcome = await ElectAsync(ours, configuration);
         while (!await (outcome.Vote.Leader == 3 ? third : second).IsInModeAsync("leader", TimeSpan.FromSeconds(5)));
         Assert.Equal(PeerState.Following, outcome.State);
-        Assert.True(await (outcome.Vote.Leader == 3 ? second : third).IsInModeAsync("follower", Patience), $"{second}\n{third}");
+        Assert.True(await (outcome.Vote.Leader == 3 ? second : third).IsInModeAsync("follower", Hang.Limit), $"{second}\n{third}");
 
         // One of two is left; with our voice it is a majority. Our empty history is worse than its own.
         await third.KillAsync();
@@ -42,20 +40,20 @@ public sealed class ApacheElectionTests
         QuorumConfiguration configuration = ConfigurationOf(null);
         await using ApachePeer second = Start(2, configuration);
         await using ApachePeer third = Start(3, configuration);
-        Assert.True(await third.IsInModeAsync("leader", Patience), $"{third}");
-        Assert.True(await second.IsInModeAsync("follower", Patience), $"{second}");
+        Assert.True(await third.IsInModeAsync("leader", Hang.Limit), $"{third}");
+        Assert.True(await second.IsInModeAsync("follower", Hang.Limit), $"{second}");
 
         await using var ours = new ElectingServer(id);
         await ours.ListenAsync();
         ours.Begin(configuration);
-        ElectionOutcome outcome = await ours.Outcome.WaitAsync(Patience);
+        ElectionOutcome outcome = await ours.Outcome.WaitAsync(Hang.Limit);
         Assert.Equal((PeerState.Following, 3L, 1L), (outcome.State, outcome.Vote.Leader, outcome.Vote.PeerEpoch));
     }
 
     private static Task<ElectionOutcome> ElectAsync(ElectingServer ours, QuorumConfiguration configuration)
     {
         ours.Begin(configuration);
-        return ours.Outcome.WaitAsync(Patience);
+        return ours.Outcome.WaitAsync(Hang.Limit);
     }
 
     private static QuorumConfiguration ConfigurationOf(int? ourPort)
