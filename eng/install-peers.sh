@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Installs the foreign programs that the tests compare against: Apache ZooKeeper 3.8 (server, shell, C client), kazoo, Curator,
-# a JDK, strace, a Kerberos KDC, Prometheus, Redis, PostgreSQL, Chromium, Wine, and what links native code.
-# Debian 12. Safe to run twice; when all are present it does nothing.
+# Installs the programs that the tests use, on Debian 12. It does nothing if all are present.
+# With --gate it installs only what .ci/run needs.
 set -euo pipefail
 
 packages=(
@@ -10,6 +9,9 @@ packages=(
     libcurator-client-java libcurator-framework-java libcurator-recipes-java libcurator-discovery-java
     libjackson2-core-java libjackson2-databind-java libjackson2-annotations-java libguava-java libslf4j-java
     openjdk-17-jdk-headless
+    iproute2
+)
+[ "${1:-}" = --gate ] || packages+=(
     strace gcc libc6-dev zlib1g-dev
     krb5-kdc krb5-admin-server libgssapi-krb5-2
     prometheus

@@ -10,6 +10,7 @@ namespace Coordination.Architecture.Tests;
 /// Compiles every C# example in the documentation against the current packages. Helpers that a page's examples need are declared in
 /// <c>Scenes</c>, under the page's own path. A type declared in one example is visible to the other examples on that page.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed partial class ExampleTests
 {
     private const string Scenes = "tests/Slow/Architecture.Slow.Tests/Scenes";

@@ -6,6 +6,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>The allowed dependencies, read from the tables in docs/architecture.md.</summary>
+[Trait("Category", "Gate")]
 public sealed class LayeringTests
 {
     private const string Document = "docs/architecture.md";

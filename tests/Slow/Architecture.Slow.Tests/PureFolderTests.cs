@@ -8,6 +8,7 @@ namespace Coordination.Architecture.Tests;
 /// The pure folders are a deterministic machine: no tasks, threads, locks, clocks, chance, files, sockets or loggers, and nothing that
 /// depends on the order of a hash table. Time comes in as an argument, effects go out as values.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class PureFolderTests
 {
     private static readonly string[] BannedNamespaces =

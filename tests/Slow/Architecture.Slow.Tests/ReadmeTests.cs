@@ -7,6 +7,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>What a reader pastes from the first page compiles against the packages as they are.</summary>
+[Trait("Category", "Gate")]
 public sealed partial class ReadmeTests
 {
     /// <summary>What a project of the Web SDK imports without being told.</summary>

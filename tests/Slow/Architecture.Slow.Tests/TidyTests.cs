@@ -6,6 +6,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>Conventions that no analyzer checks.</summary>
+[Trait("Category", "Gate")]
 public sealed class TidyTests
 {
     private const string Allowances = "tests/Slow/Architecture.Slow.Tests/Allowances.txt";

@@ -7,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>Curator shares znodes with our recipes, both ways, on Apache's server and on ours.</summary>
+[Trait("Category", "Gate")]
 public sealed class CuratorTests
 {
     [Theory]

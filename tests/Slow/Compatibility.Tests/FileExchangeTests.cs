@@ -5,6 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>A data directory moves from one server to the other and back, and every znode, stat and access list comes along.</summary>
+[Trait("Category", "Gate")]
 public sealed class FileExchangeTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -8,6 +8,7 @@ namespace Coordination.Compatibility.Tests;
 /// kazoo 2.8 and our locks: its subclasses with Curator's names against our default, its own names against
 /// <see cref="ContenderNaming.Kazoo"/>. What does not exclude each other is shown as well.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class KazooLockTests
 {
     private const string Path = "/locks/shared";

@@ -10,6 +10,7 @@ using Orleans.Configuration;
 
 namespace Coordination.Integrations.Slow.Tests;
 
+[Trait("Category", "Gate")]
 public sealed class ApacheTests
 {
     [Fact]

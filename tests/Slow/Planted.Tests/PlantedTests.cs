@@ -10,6 +10,7 @@ namespace Coordination.Planted.Tests;
 /// The tests of the simulator: the server with one defect at a time, which some run must find within a number of runs. A defect that
 /// survives means that the simulator is wrong, not that the server is right.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class PlantedTests
 {
     /// <summary>What chance seldom comes to has a scenario that leads there.</summary>

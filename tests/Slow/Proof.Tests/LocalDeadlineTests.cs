@@ -68,7 +68,7 @@ public sealed class LocalDeadlineTests
             new ParallelOptions { MaxDegreeOfParallelism = ProofCounts.BlackHolesAtOnce, CancellationToken = Cancellation },
             async (number, cancel) =>
             {
-                var plan = DeadlinePlan.Draw(new Random(HashCode.Combine(seed, number)), Timeouts);
+                var plan = DeadlinePlan.Draw(new Random(seed + number), Timeouts);
 
                 // Half a second without an answer, and all tokens fire that are waiting for their black hole: rightly, and to no purpose.
                 for (int trial = 1; trial <= MostTrials; trial++)

@@ -19,7 +19,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     /// <summary>Whoever is inside for longer means to stay.</summary>
     private static readonly TimeSpan ShortStay = TimeSpan.FromMilliseconds(50);
 
-    private readonly Random _random = new();
+    private readonly Random _random = new(ProofSeed.Value);
     private readonly EventRecorder _recorder = new();
     private int _killedWorkers;
     private int _killedInside;

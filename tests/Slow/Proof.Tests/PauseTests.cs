@@ -16,7 +16,7 @@ public sealed class PauseTests
     private const int TickTime = 200;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Random _random = new();
+    private readonly Random _random = new(ProofSeed.Value);
     private readonly List<ProcessPause> _pauses = [];
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

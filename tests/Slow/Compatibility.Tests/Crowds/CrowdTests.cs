@@ -38,6 +38,10 @@ public sealed class CrowdTests
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(kind);
         await using var numbers = await Numbers.StartAsync(server.Client);
+
+        // A reused kazoo lock fails once its parent has been deleted, which happens to an empty container.
+        foreach (string shared in (string[])["/crowd/lock", "/crowd/rw", "/crowd/stock"])
+            await server.Client.CreateOrSetAsync(shared, ReadOnlyMemory<byte>.Empty);
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var fragile = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(6));
         var referee = new Referee(Leases);

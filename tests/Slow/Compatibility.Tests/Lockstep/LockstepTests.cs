@@ -6,6 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Lockstep;
 
 /// <summary>The same bytes to Apache's server and to ours: the same answers, but for differences that are accepted and explained.</summary>
+[Trait("Category", "Gate")]
 public sealed class LockstepTests
 {
     private const string Document = "docs/compatibility.md";

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Coordination.Compatibility.Tests.Words;
 
 /// <summary>Every four-letter word, asked of Apache's server and of ours after the same requests: the same lines.</summary>
+[Trait("Category", "Gate")]
 public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFixture<WordServers>
 {
     private const string Document = "docs/compatibility.md";

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Coordination.Proof.Tests.Evidence;
 using Coordination.Proof.Worker;
+using Coordination.Testing;
 
 namespace Coordination.Proof.Tests.Processes;
 
@@ -36,6 +37,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
 
     private readonly string[] _settings;
     private readonly WorkerProcess[] _workers;
+    private readonly Random _seeds = new(ProofSeed.Value);
 
     public WorkerFleet(FleetOptions options, EventRecorder recorder)
     {
@@ -54,7 +56,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
         if (options.Resource is { } port)
             settings.Add($"resource={port}");
         _settings = [.. settings];
-        _workers = [.. Enumerable.Range(0, options.Workers).Select(_ => WorkerProcess.Start("contend", _settings))];
+        _workers = [.. Enumerable.Range(0, options.Workers).Select(_ => StartWorker())];
     }
 
     public IReadOnlyList<WorkerProcess> Workers => _workers;
@@ -63,7 +65,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
     public async Task ReplaceAsync(int index)
     {
         await _workers[index].DisposeAsync();
-        _workers[index] = WorkerProcess.Start("contend", _settings);
+        _workers[index] = StartWorker();
     }
 
     /// <summary>The worker with a process id; null if it is none of these.</summary>
@@ -92,6 +94,8 @@ internal sealed class WorkerFleet : IAsyncDisposable
         foreach (WorkerProcess worker in _workers)
             await worker.DisposeAsync();
     }
+
+    private WorkerProcess StartWorker() => WorkerProcess.Start("contend", [.. _settings, $"seed={_seeds.Next(1 << 24)}"]);
 
     private static string Milliseconds(string name, TimeSpan value) =>
         string.Create(CultureInfo.InvariantCulture, $"{name}={(int)value.TotalMilliseconds}");

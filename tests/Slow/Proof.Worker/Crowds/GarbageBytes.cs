@@ -14,7 +14,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
     /// <summary>Up to 4 KiB of noise.</summary>
     public ReadOnlyMemory<byte> Random(int number)
     {
-        var random = new Random(HashCode.Combine(seed, number));
+        var random = new Random(seed + number);
         byte[] noise = new byte[random.Next(1, 4096)];
         random.NextBytes(noise);
         return noise;
@@ -45,7 +45,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
     public ReadOnlyMemory<byte> HalfFrame(int number)
     {
         byte[] handshake = Handshake().ToArray();
-        int cut = new Random(HashCode.Combine(seed, number)).Next(1, handshake.Length);
+        int cut = new Random(seed + number).Next(1, handshake.Length);
         return handshake.AsMemory(0, cut);
     }
 

@@ -16,9 +16,10 @@ internal static class ContendingProcess
         var marks = new SessionMarks(client, settings.Text("marks"));
         IEnumerable<Task> contenders = Enumerable.Range(1, settings.Number("contenders")).Select(number =>
         {
+            Random random = new(settings.Number("seed") + number);
             ISection section = resource is null
-                ? new TimedSection(witness, settings.Flag("ignore-token"), settings.Milliseconds("linger"), settings.Number("lingers-one-in"))
-                : new FencedSection(client, witness, resource, marks);
+                ? new TimedSection(witness, settings.Flag("ignore-token"), settings.Milliseconds("linger"), settings.Number("lingers-one-in"), random)
+                : new FencedSection(client, witness, resource, marks, random);
             return new Contender(client, settings.Text("lock"), number, section, witness).RunAsync(stop);
         });
         await Task.WhenAll(contenders.ToArray());

@@ -11,7 +11,7 @@ namespace Coordination.Proof.Worker.Holders;
 /// once more, as one whose belief is stale would: the resource, not the holder, must prevent harm.
 /// </summary>
 internal sealed class FencedSection(
-    ICoordinationClient client, Witness witness, ResourceConnection resource, SessionMarks marks) : ISection
+    ICoordinationClient client, Witness witness, ResourceConnection resource, SessionMarks marks, Random random) : ISection
 {
     /// <summary>A stay is counted in steps, not in time: a holder that was paused goes on where it stood.</summary>
     private const int MaxSteps = 80;
@@ -19,14 +19,12 @@ internal sealed class FencedSection(
     /// <summary>Far above what a write and a look take, far below any pause of the proof.</summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
-    private readonly Random _random = new();
-
     public async Task RunAsync(IDistributedLockHandle hold, ProofEvent enter)
     {
         string mark = await marks.EnsureAsync(hold);
         await witness.EnterAsync(enter);
         TimeSpan lookedAt = enter.At;
-        for (int steps = _random.Next(5, MaxSteps); steps > 0; steps--)
+        for (int steps = random.Next(5, MaxSteps); steps > 0; steps--)
         {
             await Task.Delay(2);
             bool accepted = await resource.WriteAsync(enter.Section, enter.FencingToken, mark);

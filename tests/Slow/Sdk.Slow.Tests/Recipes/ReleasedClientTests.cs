@@ -3,6 +3,7 @@ using Coordination.Server;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>During a rolling upgrade, the released client and the current one never hold the same lock.</summary>
+[Trait("Category", "Gate")]
 public sealed class ReleasedClientTests
 {
     private static readonly string[] Names = ["orders", "orders/7", "file/block-0000000000", "a/../b", "a//b/", "100%", "tab\t\U0001F600"];

@@ -6,6 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>The standalone program as an operator meets it: a process, signals and exit codes.</summary>
+[Trait("Category", "Gate")]
 public sealed partial class ProgramTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

@@ -5,6 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Simulator;
 
 /// <summary>What has gone wrong elsewhere, or could, played with some seeds each; docs/simulation.md tells what stands for what.</summary>
+[Trait("Category", "Gate")]
 public sealed class ScenarioTests
 {
     // So many seeds more may be needed until all that a scenario is about has happened.

@@ -5,6 +5,7 @@ namespace Coordination.Server.Tests.Simulator;
 
 /// <summary>Many seeded runs of the simulator. <c>COORDINATION_SIMULATION_SEEDS</c> sets how many.</summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
+[Trait("Category", "Gate")]
 public sealed class SeedTests
 {
     /// <summary>Enough runs to reach every common coverage probe. A time budget would make that depend on the machine.</summary>

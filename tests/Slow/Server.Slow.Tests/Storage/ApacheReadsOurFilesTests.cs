@@ -7,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>Apache's own programs on files of ours.</summary>
+[Trait("Category", "Gate")]
 public sealed class ApacheReadsOurFilesTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

@@ -7,6 +7,7 @@ using Microsoft.FSharp.Core;
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
 /// <summary>Scripts at random on both servers: the same answers, the same events, the same trees.</summary>
+[Trait("Category", "Gate")]
 public sealed class ScriptTests
 {
     private const int ScriptsPerRound = 20;

@@ -6,6 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>An ensemble of release 0.1.0 is upgraded one member at a time while clients write.</summary>
+[Trait("Category", "Gate")]
 public sealed class RollingUpgradeTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# Runs every test, with higher counts than the gate and against the Native AOT server. It needs Debian 12 and root.
+#
+#   eng/test-full.sh                              all parts
+#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", or a test project's folder in tests/Slow
+#
+# The last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
+set -uo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+mapfile -t parts < <(echo fast; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
+[ $# -gt 0 ] || set -- "${parts[@]}"
+for part in "$@"; do
+    if ! printf '%s\n' "${parts[@]}" | grep --quiet --fixed-strings --line-regexp -- "$part"; then
+        echo "There is no part named '$part'. The parts are: ${parts[*]}" >&2
+        exit 2
+    fi
+done
+
+source eng/test-steps.sh
+export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
+
+prepare_slow_suite() {
+    local runtime
+    runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
+    eng/install-peers.sh && eng/install-helm.sh && eng/build-release.sh && dotnet build tests/Slow/Slow.sln &&
+        dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
+}
+
+if [ "$*" != fast ]; then
+    step "prepare the slow suite" prepare_slow_suite
+    [ "$broken" -eq 0 ] || finish
+    export COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
+fi
+
+# One project runs at a time, because most of them start several servers whose timeouts are real.
+for part in "$@"; do
+    if [ "$part" = fast ]; then
+        step fast run_tests
+    else
+        step "$part" run_tests --no-build --project "tests/Slow/$part"
+    fi
+done
+finish

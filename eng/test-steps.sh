@@ -1,0 +1,41 @@
+# Shared by .ci/run and eng/test-full.sh, which source it in the repository's root.
+
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en NO_COLOR=1 TERM=dumb
+export COORDINATION_REQUIRE_PEERS=1
+
+results=$PWD/artifacts/test-results
+rm -rf "$results"
+mkdir -p "$results"
+broken=0
+outcomes=()
+
+# step NAME COMMAND...: a failed step does not stop the later ones.
+step() {
+    local name=$1 started=$SECONDS outcome=ok
+    shift
+    echo "=== $name"
+    "$@" || { outcome="FAILED with exit code $?"; broken=1; }
+    outcomes+=("$name: $outcome after $((SECONDS - started)) s")
+    echo "=== ${outcomes[-1]}"
+}
+
+# run_tests ARGUMENT...: calls "dotnet test" and records every test's result and duration. The time limit only ends a run that hangs.
+run_tests() {
+    timeout --kill-after=30 40m dotnet test --report-xunit-trx --results-directory "$results" "$@"
+}
+
+# run_category CATEGORY FOLDER ARGUMENT...: runs the tests of one category in the projects under a folder. Does nothing if it has none.
+run_category() {
+    local category=$1 folder=$2 modules
+    shift 2
+    modules=$(grep --recursive --files-with-matches --include='*.cs' --fixed-strings "Trait(\"Category\", \"$category\")" "$folder" |
+        cut -d/ -f1-3 | sort -u | sed -E 's|.*/([^/]*)|&/bin/Debug/net10.0/Coordination.\1.dll|' | paste -sd';')
+    [ -z "$modules" ] || run_tests --test-modules "$modules" --filter-trait "Category=$category" "$@"
+}
+
+# Prints the report, whose last line is "tests: N passed, N failed", and exits.
+finish() {
+    printf '=== %s\n' "${outcomes[@]}" "finished after $SECONDS s"
+    /usr/bin/python3 eng/test-report.py "$results" || broken=1
+    exit "$broken"
+}

@@ -1,0 +1,43 @@
+using System.Text.RegularExpressions;
+
+namespace Coordination.Architecture.Tests;
+
+/// <summary>No test is left out of both <c>.ci/run</c> and <c>eng/test-full.sh</c>, and no project escapes the analyzers.</summary>
+public sealed partial class TierTests
+{
+    private static readonly string[] Folders = ["src", "tests", "samples", "bench", "eng"];
+
+    [Fact]
+    public void Every_project_is_in_a_solution_that_the_gate_builds() => Rule.HasNoViolations(
+        Repository.Files("*.csproj", Folders).Except(Projects("Recipes.sln")).Except(Projects("tests/Slow/Slow.sln")));
+
+    /// <summary>The full suite finds its parts by the pattern <c>tests/Slow/*/*.Tests.csproj</c>.</summary>
+    [Fact]
+    public void Every_test_is_in_the_fast_suite_or_in_a_part_of_the_full_suite()
+    {
+        string[] tested =
+        [
+            .. Projects("Recipes.sln").Where(static project => project.EndsWith("Tests.csproj", StringComparison.Ordinal))
+                .Concat(Projects("tests/Slow/Slow.sln").Where(static project => SlowTestProject.IsMatch(project)))
+                .Select(static project => project[..(project.LastIndexOf('/') + 1)]),
+        ];
+        Rule.HasNoViolations(
+            from file in Repository.Sources(Folders)
+            where !tested.Any(folder => file.StartsWith(folder, StringComparison.Ordinal)) && TestAttribute.IsMatch(Repository.Text(file))
+            select file);
+    }
+
+    private static IEnumerable<string> Projects(string solution) =>
+        from match in ProjectPath.Matches(Repository.Text(solution))
+        let path = Path.Combine(Repository.Root, solution, "..", match.Value.Replace('\\', '/'))
+        select Path.GetRelativePath(Repository.Root, path).Replace('\\', '/');
+
+    [GeneratedRegex("""[^"]+\.csproj""", RegexOptions.None, matchTimeoutMilliseconds: -1)]
+    private static partial Regex ProjectPath { get; }
+
+    [GeneratedRegex(@"^tests/Slow/[^/]+/[^/]+\.Tests\.csproj$", RegexOptions.None, matchTimeoutMilliseconds: -1)]
+    private static partial Regex SlowTestProject { get; }
+
+    [GeneratedRegex(@"^ *\[(?:Fact|Theory)\b", RegexOptions.Multiline, matchTimeoutMilliseconds: -1)]
+    private static partial Regex TestAttribute { get; }
+}
