@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Coordination.Testing;
 
 /// <summary>
-/// How much a proof does. The variable <c>COORDINATION_PROOF</c> is <c>quick</c> (the default, for <c>dotnet test</c>),
-/// <c>middle</c> (<c>eng/test-slow.sh</c>) or <c>full</c> (<c>eng/prove.sh</c>).
+/// How much a proof does. The variable <c>COORDINATION_PROOF</c> is <c>quick</c> (the default, for <c>dotnet test</c> and <c>.ci/run</c>),
+/// <c>middle</c> (<c>eng/test-full.sh</c>) or <c>full</c> (<c>eng/prove.sh</c>).
 /// </summary>
 public static class ProofScale
 {
@@ -16,7 +16,7 @@ public static class ProofScale
 
     /// <summary>Picks the count of the scale in force.</summary>
     /// <param name="quick">Count for every run.</param>
-    /// <param name="middle">Count for continuous integration.</param>
+    /// <param name="middle">Count for the full suite.</param>
     /// <param name="full">Count for the whole proof.</param>
     /// <returns>One of the three.</returns>
     /// <exception cref="InvalidOperationException">The variable holds an unknown word.</exception>
@@ -36,7 +36,7 @@ public static class ProofScale
     /// <summary>As <see cref="Of"/>, but a variable of the proof's own, if set, decides.</summary>
     /// <param name="variable">For example <c>COORDINATION_KILL_ROUNDS</c>.</param>
     /// <param name="quick">Count for every run.</param>
-    /// <param name="middle">Count for continuous integration.</param>
+    /// <param name="middle">Count for the full suite.</param>
     /// <param name="full">Count for the whole proof.</param>
     /// <returns>The variable's number, or one of the three.</returns>
     public static int Of(string variable, int quick, int middle, int full) =>
