@@ -5,6 +5,7 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Tests.Releases;
+using Coordination.Testing;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,6 +20,7 @@ internal sealed class Fixtures(string output)
     {
         string directory = Path.Combine(output, "standalone");
         int snapshotEvery = 100_000;
+        int adminPort = FreePorts(1)[0];
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new()
         {
             DataDirectory = directory,
@@ -27,6 +29,7 @@ internal sealed class Fixtures(string output)
             {
                 Configure(options);
                 options.SnapshotEvery = snapshotEvery;
+                options.Admin.Port = adminPort;
             },
         });
         CoordinationClient client = RecordedState.Connect(server.ConnectionString);
@@ -39,22 +42,26 @@ internal sealed class Fixtures(string output)
         await client.SetAsync("/in-snapshot", "last write before the snapshot"u8.ToArray());
         string files = Path.Combine(directory, "version-2");
         await WaitAsync(() => Directory.GetFiles(files, "snapshot.*").Length > 1);
+        string kept = Directory.GetFiles(files, "snapshot.*").Single(static file => Path.GetExtension(file) != ".0");
         snapshotEvery = 100_000;
         await server.RestartAsync();
         await ReconnectAsync(client);
 
         await Content.WriteZnodesAsync(client, "/in-log");
         await Content.WriteRecipesAsync(client);
+        await OrleansRows.WriteAsync(client);
         await WriteProtectedTextAsync(server.ConnectionString);
         await WriteFallbackFileAsync(server.ConnectionString);
+        await new ToolFiles(Path.Combine(output, "tool")).WriteAsync(server.ConnectionString, $"127.0.0.1:{adminPort}");
         await RecordAsync("standalone", client);
 
         // The server ends first, so the client cannot close its session or release its locks.
         await server.KillAsync();
         await client.DisposeAsync();
 
-        // Otherwise a server that cannot read the newer snapshot would replay the whole log and pass the test.
-        File.Delete(Path.Combine(files, "snapshot.0"));
+        // With the first snapshot, a server could pass the test by replaying the whole log. With the backup's, it would replay none of it.
+        foreach (string snapshot in Directory.GetFiles(files, "snapshot.*").Except([kept]))
+            File.Delete(snapshot);
     }
 
     /// <summary>Three server processes, each with a zoo.cfg.</summary>
@@ -83,11 +90,7 @@ internal sealed class Fixtures(string output)
             }
         }
 
-        foreach (string file in Directory.GetFiles(directory, "zoo.cfg*", SearchOption.AllDirectories))
-        {
-            string text = await File.ReadAllTextAsync(file);
-            await File.WriteAllTextAsync(file, text.Replace(directory, "{directory}", StringComparison.Ordinal));
-        }
+        await HideDirectoryAsync(directory, "zoo.cfg*");
     }
 
     /// <summary>Three members without a zoo.cfg, which keep their configuration in ensemble.dynamic.</summary>
@@ -100,6 +103,60 @@ internal sealed class Fixtures(string output)
             Configure = static (_, options) => Configure(options),
         });
         await FillEnsembleAsync("embedded-ensemble", [.. ensemble.Members.Select(static member => member.ConnectionString)]);
+    }
+
+    /// <summary>Three members in their second epoch. Member 3 has repaired itself once, and is marked for another repair.</summary>
+    public async Task WriteRepairAsync()
+    {
+        string directory = Path.Combine(output, "repair");
+        await using EmbeddedEnsemble ensemble =
+            await EmbeddedEnsemble.StartAsync(3, new() { DataDirectory = directory, Configure = static (_, options) => Configure(options) });
+        string files = Path.Combine(ensemble[3].DataDirectory, "version-2");
+
+        await WriteAndKillAsync("/first-epoch");
+        await DamageThirdMemberAsync();
+        await ensemble.RestartAsync(1);
+        await ensemble.RestartAsync(2);
+        await ensemble.WaitForMemberAsync(3);
+        await WriteAndKillAsync("/second-epoch");
+        await DamageThirdMemberAsync();
+        await ensemble.KillAsync(3);
+        await HideDirectoryAsync(directory, "needsResync");
+
+        async Task WriteAndKillAsync(ZnodePath path)
+        {
+            await using (CoordinationClient client = RecordedState.Connect(ensemble.ConnectionString))
+            {
+                await client.CreateAsync(path);
+                await File.WriteAllLinesAsync(Expected("repair.tree.txt"), await RecordedState.TreeAsync(client));
+            }
+
+            // Lets every member write its log and its commit record.
+            await Task.Delay(TimeSpan.FromSeconds(2));
+            await Task.WhenAll(ensemble.Members.Select(member => ensemble.KillAsync(member.Id).AsTask()));
+        }
+
+        // Changes a byte of the first transaction. Damage at the end of a log would look like an interrupted write.
+        async Task DamageThirdMemberAsync()
+        {
+            string log = Directory.GetFiles(files, "log.*").Max(StringComparer.Ordinal)!;
+            byte[] bytes = await File.ReadAllBytesAsync(log);
+            bytes[40] ^= 0xff;
+            await File.WriteAllBytesAsync(log, bytes);
+            await ensemble.RestartAsync(3);
+            if (!File.Exists(Path.Combine(files, "needsResync")))
+                throw new InvalidOperationException("Member 3 did not mark its damaged log for repair.");
+        }
+    }
+
+    /// <summary>Replaces the absolute path of a directory with <c>{directory}</c> in some of its text files.</summary>
+    public static async Task HideDirectoryAsync(string directory, string pattern)
+    {
+        foreach (string file in Directory.GetFiles(directory, pattern, SearchOption.AllDirectories))
+        {
+            string text = await File.ReadAllTextAsync(file);
+            await File.WriteAllTextAsync(file, text.Replace(directory, "{directory}", StringComparison.Ordinal));
+        }
     }
 
     private static void Configure(CoordinationServerOptions options)
@@ -178,7 +235,7 @@ internal sealed class Fixtures(string output)
 
     private static async Task WaitAsync(Func<bool> condition)
     {
-        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource timeout = new(Hang.Limit);
         while (!condition())
             await Task.Delay(20, timeout.Token);
     }

@@ -18,4 +18,5 @@ Fixtures fixtures = new(output);
 await fixtures.WriteStandaloneAsync();
 await fixtures.WriteEnsembleAsync();
 await fixtures.WriteEmbeddedEnsembleAsync();
+await fixtures.WriteRepairAsync();
 return 0;

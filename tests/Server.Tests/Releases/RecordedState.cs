@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Releases;
 
@@ -25,7 +26,7 @@ internal static class RecordedState
         {
             ConnectionString = connectionString,
             SessionTimeout = SessionTimeout,
-            OperationTimeout = TimeSpan.FromMinutes(1),
+            OperationTimeout = Hang.Limit,
             Credentials = { CoordinationCredential.Digest(SuperUser, SuperPassword) },
         },
         new CoordinationClientServices { Resume = resume });
