@@ -7,18 +7,27 @@ public sealed class ReleaseTests
 {
     private const string NamesFile = "names.txt";
 
+    /// <summary>Every package. The analyzers run only in the compiler, so they have no API.</summary>
     private static readonly string[] Assemblies =
-        ["Coordination.Protocol", "Coordination.Client", "Coordination.Recipes", "Coordination.Server", "Coordination.DataProtection"];
+    [
+        .. Repository.Files("*.csproj", "src").Select(static project => $"Coordination.{Path.GetFileNameWithoutExtension(project)}")
+            .Except(["Coordination.Analyzers"]),
+    ];
 
     static ReleaseTests()
     {
-        if (Environment.GetEnvironmentVariable("FREEZE_RELEASE") is { Length: > 0 } release)
+        if (ReleasedFiles.VersionToFreeze is { } release)
             Freeze(release);
     }
 
     public static TheoryData<string> Releases => [.. ReleasedFiles.Versions];
 
-    public static MatrixTheoryData<string, string> Packages => new(ReleasedFiles.Versions, Assemblies);
+    public static TheoryData<string, string> Packages =>
+    [
+        .. from release in ReleasedFiles.Versions
+           from file in Directory.GetFiles(ReleasedFiles.PathOf(release, "api"), "Coordination.*.txt")
+           select (release, Path.GetFileNameWithoutExtension(file)),
+    ];
 
     [Theory]
     [MemberData(nameof(Packages))]
@@ -32,7 +41,7 @@ public sealed class ReleaseTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public void Released_settings_flags_exit_codes_log_events_and_metrics_still_exist(string release)
+    public void Released_names_and_exit_codes_still_exist(string release)
     {
         string[] released = File.ReadAllLines(ReleasedFiles.PathOf(release, "api", NamesFile));
 
@@ -49,7 +58,11 @@ public sealed class ReleaseTests
 
         Directory.CreateDirectory(directory);
         foreach (string assembly in Assemblies)
-            Write(assembly + ".txt", ApiListing.Of(ApiDump.Load(assembly)));
+        {
+            if (ApiListing.Of(ApiDump.Load(assembly)).ToArray() is [_, ..] listing)
+                Write(assembly + ".txt", listing);
+        }
+
         Write(NamesFile, ReleasedNames.All(Assemblies));
 
         void Write(string file, IEnumerable<string> lines) =>

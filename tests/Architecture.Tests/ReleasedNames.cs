@@ -1,18 +1,32 @@
 using System.CommandLine;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Coordination.Cli;
+using Coordination.Server;
+using Coordination.Server.Admin;
 using Coordination.Server.Commands;
 using Coordination.Server.Configuration;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.Extensions.Logging;
+using YamlDotNet.RepresentationModel;
 
 namespace Coordination.Architecture.Tests;
 
 /// <summary>Lists the names and numbers that scripts, configuration files and dashboards depend on.</summary>
 internal static partial class ReleasedNames
 {
-    public static IEnumerable<string> All(IEnumerable<string> assemblies) =>
-        Settings().Concat(CommandLine("server", ServerCommandLine.Build([]))).Concat(ExitCodes()).Concat(Metrics())
-            .Concat(assemblies.SelectMany(LogEvents)).Distinct().Order(StringComparer.Ordinal);
+    private const string Chart = "deploy/helm/coordination";
+
+    public static IEnumerable<string> All(IEnumerable<string> assemblies)
+    {
+        string[] names =
+        [
+            .. Settings(), .. CommandLine("server", ServerCommandLine.Build([])), .. Constants("exit code", typeof(ExitCode)),
+            .. CommandLine("coordination", new CommandTree().Root), .. Constants("tool exit code", typeof(ExitCodes)), .. ToolVariables(),
+            .. Routes(), .. ChartValues(), .. Metrics(), .. assemblies.SelectMany(LogEvents),
+        ];
+        return names.Distinct().Order(StringComparer.Ordinal);
+    }
 
     /// <summary>A retired setting of this server is still accepted, and only logs that it has no effect.</summary>
     private static IEnumerable<string> Settings() =>
@@ -25,13 +39,55 @@ internal static partial class ReleasedNames
     [
         $"command {path}",
         .. from option in command.Options from name in option.Aliases.Append(option.Name) select $"command {path} {name}",
-        .. command.Subcommands.SelectMany(subcommand => CommandLine($"{path} {subcommand.Name}", subcommand)),
+        .. from subcommand in command.Subcommands
+           from name in subcommand.Aliases.Append(subcommand.Name)
+           from line in CommandLine($"{path} {name}", subcommand)
+           select line,
     ];
 
-    private static IEnumerable<string> ExitCodes() =>
-        from field in typeof(ExitCode).GetFields()
+    private static IEnumerable<string> Constants(string kind, Type type) =>
+        from field in type.GetFields()
         where field.IsLiteral
-        select $"exit code {field.GetRawConstantValue()} {field.Name}";
+        select $"{kind} {field.GetRawConstantValue()} {field.Name}";
+
+    /// <summary>The variables of the connection options are named after those options, so they need no entries.</summary>
+    private static IEnumerable<string> ToolVariables() =>
+        from text in Literals("src/Cli")
+        where text.StartsWith("COORDINATION_", StringComparison.Ordinal) && text[^1] != '_' && !text.Contains(' ', StringComparison.Ordinal)
+        select $"tool variable {text}";
+
+    /// <summary>The probes and the Prometheus endpoint are not in a table, so their paths and all query parameters come from the sources.</summary>
+    private static IEnumerable<string> Routes() =>
+    [
+        .. from command in AdminCommands.All
+           from name in command.Names
+           select $"route {command.Method} {new AdminServerOptions().CommandPath}/{name}",
+        .. from text in Literals("src/Server/Admin/Http") where text is ['/', _, ..] select $"route GET {text}",
+        .. from file in Repository.Sources("src/Server/Admin/Http")
+           from access in Repository.Parse(file).DescendantNodes().OfType<ElementAccessExpressionSyntax>()
+           where access.Expression.GetLastToken().Text == "Query"
+           select $"route parameter {access.ArgumentList.Arguments[0].GetFirstToken().ValueText}",
+    ];
+
+    private static IEnumerable<string> Literals(string folder) =>
+        Repository.Sources(folder).SelectMany(static file => Repository.Parse(file).DescendantNodes()).OfType<LiteralExpressionSyntax>()
+            .Select(static literal => literal.Token.Value).OfType<string>();
+
+    /// <summary>A value that no template mentions has no effect, so it counts as removed.</summary>
+    private static IEnumerable<string> ChartValues()
+    {
+        YamlStream values = [];
+        values.Load(new StringReader(Repository.Text($"{Chart}/values.yaml")));
+        string templates = string.Concat(Repository.Files("*", $"{Chart}/templates").Select(Repository.Text));
+        return from key in Keys(values.Documents[0].RootNode)
+               let top = key.Split('.')[0]
+               where templates.Contains($".Values.{top}", StringComparison.Ordinal) || templates.Contains($"\"{top}\"", StringComparison.Ordinal)
+               select $"chart value {key}";
+
+        static IEnumerable<string> Keys(YamlNode node) => node is YamlMappingNode mapping
+            ? mapping.SelectMany(static pair => Keys(pair.Value).Select(key => $"{pair.Key}.{key}").Prepend($"{pair.Key}"))
+            : [];
+    }
 
     /// <summary>Reads the sources, because some instruments exist only while a server or a client is running.</summary>
     private static IEnumerable<string> Metrics() =>

@@ -13,8 +13,6 @@ namespace Coordination.Recipes.Tests;
 /// <summary>The recipes read the data in tests/Releases. See eng/release-data/Content.cs for what was written.</summary>
 public sealed class ReleasedDataTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
-
     private TempDirectory? _directory;
     private EmbeddedServer? _server;
     private CoordinationClient? _client;
@@ -60,7 +58,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
             (QueueKind.Delay, new(DueAt: new DateTimeOffset(2021, 1, 1, 0, 0, 0, TimeSpan.Zero))),
             (QueueKind.Identified, new(Id: "c")),
         ];
-        using CancellationTokenSource timeout = new(Timeout);
+        using CancellationTokenSource timeout = new(Hang.Limit);
         foreach ((QueueKind kind, QueuePlace last) in queues)
         {
             IDistributedQueue queue = client.CreateQueue($"/queues/{kind}", new() { Kind = kind });
@@ -97,7 +95,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         Assert.Equal("worker-1", Assert.Single(await latch.GetParticipantsAsync(), static participant => participant.IsLeader).Id);
 
         Assert.True(await _server!.ExpireSessionAsync(holder.SessionId));
-        await using IDistributedLockHandle next = await orders.AcquireAsync(Timeout);
+        await using IDistributedLockHandle next = await orders.AcquireAsync(Hang.Limit);
         Assert.True(next.FencingToken > holder.FencingToken);
     }
 
@@ -174,7 +172,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     {
         using ConfigurationManager configuration = new();
         configuration.AddCoordination(
-            _server!.ConnectionString, "/config", source => (source.FallbackFile, source.ConnectTimeout) = (fallbackFile, Timeout));
+            _server!.ConnectionString, "/config", source => (source.FallbackFile, source.ConnectTimeout) = (fallbackFile, Hang.Limit));
 
         Assert.Equal(
             ["Shop:Empty=", "Shop:Greeting=Grüße, \"friend\"\n<3", "Shop:Vat=19"],

@@ -9,6 +9,14 @@ public static class ReleasedFiles
     public static IReadOnlyList<string> Versions =>
         [.. new DirectoryInfo(Root).EnumerateDirectories().Select(static release => release.Name).Order(StringComparer.Ordinal)];
 
+    /// <summary>The version to record, from <c>FREEZE_RELEASE</c>. It is null in an ordinary test run.</summary>
+    public static string? VersionToFreeze => Environment.GetEnvironmentVariable("FREEZE_RELEASE") is { Length: > 0 } release ? release : null;
+
+    /// <summary>Returns the releases that have a feature.</summary>
+    /// <param name="first">The version that introduced the feature.</param>
+    /// <returns>That version and all later ones.</returns>
+    public static IEnumerable<string> Since(string first) => Versions.Where(release => Version.Parse(release) >= Version.Parse(first));
+
     /// <summary>Returns the path of a file or directory of a release. Do not change it: use <see cref="Copy"/>.</summary>
     /// <param name="release">The version.</param>
     /// <param name="parts">The path within the release's directory.</param>

@@ -2,8 +2,10 @@ using System.Text.RegularExpressions;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
+using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Hosting;
 using Coordination.Server.Network;
+using Coordination.Server.Storage;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Releases;
@@ -11,9 +13,9 @@ namespace Coordination.Server.Tests.Releases;
 /// <summary>Opens copies of the data directories in tests/Releases, which the released builds wrote.</summary>
 public sealed partial class ReleasedDataTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
-
     public static TheoryData<string> Releases => [.. ReleasedFiles.Versions];
+
+    public static TheoryData<string> ReleasesWithRepair => [.. ReleasedFiles.Since("0.1.1")];
 
     /// <summary>The same kinds of znodes exist under both roots. The first is loaded from the snapshot, the second from the log.</summary>
     public static MatrixTheoryData<string, string> Roots => new(ReleasedFiles.Versions, ["/in-snapshot", "/in-log"]);
@@ -62,9 +64,9 @@ public sealed partial class ReleasedDataTests
         });
         await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
 
-        await client.WaitUntilDeletedAsync($"{root}/short-ttl").AsTask().WaitAsync(Timeout);
+        await client.WaitUntilDeletedAsync($"{root}/short-ttl").AsTask().WaitAsync(Hang.Limit);
         await client.DeleteAsync($"{root}/container/child");
-        await client.WaitUntilDeletedAsync($"{root}/container").AsTask().WaitAsync(Timeout);
+        await client.WaitUntilDeletedAsync($"{root}/container").AsTask().WaitAsync(Hang.Limit);
         Assert.NotNull(await client.ExistsAsync($"{root}/long-ttl"));
 
         var overQuota = await Assert.ThrowsAnyAsync<CoordinationException>(async () => await client.CreateAsync($"{root}/limited/another"));
@@ -118,11 +120,62 @@ public sealed partial class ReleasedDataTests
         using TempDirectory copy = ReleasedFiles.Copy(release, "embedded-ensemble");
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble
             .StartAsync(2, new() { DataDirectory = copy.Path, Observers = 1, Configure = static (_, options) => Configure(options) })
-            .AsTask().WaitAsync(Timeout);
+            .AsTask().WaitAsync(Hang.Limit);
         await using CoordinationClient client = RecordedState.Connect(ensemble.ConnectionString);
 
         await AssertMigratedTreeAsync(Expected(release, "embedded-ensemble.tree.txt"), client);
         await AssertWritesContinueAsync(client, "/after-reconfiguration");
+    }
+
+    /// <summary>A member replaces an unreadable record without an error, so starting the ensemble cannot check this.</summary>
+    [Theory]
+    [MemberData(nameof(ReleasesWithRepair))]
+    public void A_commit_record_keeps_the_identity_the_committed_zxid_and_the_epochs(string release)
+    {
+        using TempDirectory copy = ReleasedFiles.Copy(release, "repair");
+        string[] tree = Expected(release, "repair.tree.txt");
+
+        CommitRecord record = Assert.NotNull(new CommitRecordFile(PhysicalDisk.Instance, new() { DataDirectory = copy.Combine("1") }).TryRead());
+
+        Assert.Equal($"\"ensemble={record.Id:N}\"", Field("/zookeeper", "data"));
+        Assert.Equal(Modified("/zookeeper"), record.ChosenAt);
+
+        // The last transaction closed the session that created this znode.
+        Assert.Equal(Modified("/second-epoch").Value + 1, record.Committed.Value);
+        Assert.True(record.Gaps.Contains(Modified("/first-epoch")));
+        Assert.False(record.Gaps.Contains(Modified("/second-epoch")));
+
+        string Field(string path, string name) => tree.Select(static line => line.Split(' ')).Single(words => words[0] == path)
+            .Single(word => word.StartsWith($"{name}=", StringComparison.Ordinal))[(name.Length + 1)..];
+
+        Zxid Modified(string path) => new(Convert.ToInt64(Field(path, "mzxid"), 16));
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithRepair))]
+    public async Task A_member_finishes_a_stored_repair_and_keeps_its_earlier_quarantine(string release)
+    {
+        LinuxOnly.Require();
+        using TempDirectory copy = ReleasedFiles.Copy(release, "repair");
+        ResyncFile mark = new(PhysicalDisk.Instance, new() { DataDirectory = copy.Combine("3") });
+        string[] earlier = Quarantined(1);
+        Assert.NotNull(mark.Reason);
+
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble
+            .StartAsync(3, new() { DataDirectory = copy.Path, Configure = static (_, options) => Configure(options) })
+            .AsTask().WaitAsync(Hang.Limit);
+        await using CoordinationClient client = RecordedState.Connect(ensemble[3].ConnectionString);
+
+        await AssertTreeAsync(Expected(release, "repair.tree.txt"), client);
+        Assert.Null(mark.Reason);
+        Assert.Equal(earlier, Quarantined(1));
+        Assert.NotEmpty(Quarantined(2));
+
+        string[] Quarantined(int slot) =>
+        [
+            .. Directory.GetFiles(copy.Combine($"3/quarantine/{slot}/version-2")).Order(StringComparer.Ordinal)
+                .Select(static file => $"{Path.GetFileName(file)} {Convert.ToHexString(File.ReadAllBytes(file))}"),
+        ];
     }
 
     private static void Configure(CoordinationServerOptions options)
@@ -152,7 +205,7 @@ public sealed partial class ReleasedDataTests
                 serving.Add(serves.Task);
             }
 
-            await Task.WhenAll(serving).WaitAsync(Timeout);
+            await Task.WhenAll(serving).WaitAsync(Hang.Limit);
             foreach (ServerHost member in members)
             {
                 await using CoordinationClient reader = RecordedState.Connect(member.Endpoint.ToString());
@@ -171,11 +224,16 @@ public sealed partial class ReleasedDataTests
         }
     }
 
-    /// <summary>The only change to the data of an ensemble is that the empty znode /zookeeper gets its identity.</summary>
+    /// <summary>The only change to the data of an ensemble is that the znode /zookeeper gets an identity if it has none.</summary>
     private static async Task AssertMigratedTreeAsync(IReadOnlyList<string> recorded, CoordinationClient client)
     {
         const string Unset = "/zookeeper data=\"\" ";
-        string before = Assert.Single(recorded, static line => line.StartsWith(Unset, StringComparison.Ordinal));
+        if (recorded.SingleOrDefault(static line => line.StartsWith(Unset, StringComparison.Ordinal)) is not { } before)
+        {
+            await AssertTreeAsync(recorded, client);
+            return;
+        }
+
         string after = Assert.Single(await RecordedState.TreeAsync(client), static line => line.StartsWith("/zookeeper ", StringComparison.Ordinal));
         Assert.Matches("^/zookeeper data=\"ensemble=[0-9a-f]{32}\" acl=world:anyone:31 .* version=1 .* children=2$", after);
         await AssertTreeAsync([.. recorded.Select(line => line == before ? after : line)], client);
@@ -205,13 +263,13 @@ public sealed partial class ReleasedDataTests
         SessionTicket session = RecordedState.ParseSession(Expected(release, $"{name}.session.txt"));
         await using (CoordinationClient resumed = RecordedState.Connect(connectionString, session))
         {
-            Assert.Equal(session.Id, (await resumed.ConnectAsync().AsTask().WaitAsync(Timeout)).Id);
+            Assert.Equal(session.Id, (await resumed.ConnectAsync().AsTask().WaitAsync(Hang.Limit)).Id);
             Assert.Superset(ephemerals.ToHashSet(), (await resumed.GetEphemeralsAsync()).ToHashSet());
         }
 
         await using CoordinationClient other = RecordedState.Connect(connectionString);
         foreach (ZnodePath ephemeral in ephemerals)
-            await other.WaitUntilDeletedAsync(ephemeral).AsTask().WaitAsync(Timeout);
+            await other.WaitUntilDeletedAsync(ephemeral).AsTask().WaitAsync(Hang.Limit);
     }
 
     /// <summary>Replaces the recorded ports and directory in the configuration files of a copy.</summary>

@@ -1,0 +1,183 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using Coordination.Server;
+using Coordination.Server.Tests.Releases;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Releases;
+
+/// <summary>
+/// Runs every command with <c>--json</c>, and compares the names and types of the fields with those of each release. The frozen listings
+/// depend on these command lines, so add to them instead of changing them.
+/// </summary>
+public sealed class ReleasedJsonTests : IAsyncDisposable
+{
+    private const string Listing = "tool/json-fields.txt";
+
+    /// <summary>Scripts branch on the values of these fields, so the values are recorded too.</summary>
+    private static readonly string[] Enumerations = ["change", "event", "kind", "mode", "naming", "role", "type"];
+
+    private readonly TestTool _tool = new();
+    private readonly CommandTree _tree = new();
+    private readonly SortedSet<string> _fields = new(StringComparer.Ordinal);
+    private readonly HashSet<Command> _covered = [];
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Fact]
+    public async Task Released_json_fields_keep_their_names_and_types()
+    {
+        _tool.Variables["COORDINATION_USER"] = RecordedState.SuperUser;
+        _tool.Variables["COORDINATION_PASSWORD"] = RecordedState.SuperPassword;
+        _tool.Directory.CopyFrom(ReleasedFiles.PathOf("0.1.0", "standalone"));
+        await RunOfflineCommandsAsync();
+        await RunDataCommandsAsync();
+        await RunEnsembleCommandsAsync();
+
+        // The output of 'lock' is that of the program that it runs.
+        string[] uncovered = [.. Commands(_tree.Root).OfType<CliCommand>().Except(_covered).Select(Help.FullName).Except(["coordination lock"])];
+        Assert.True(uncovered.Length == 0, $"Run these commands in this test, so that the next release records them: {string.Join(", ", uncovered)}");
+
+        if (ReleasedFiles.VersionToFreeze is { } version && ReleasedFiles.PathOf(version, Listing) is var file && !File.Exists(file))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+            await File.WriteAllTextAsync(file, string.Join('\n', _fields) + "\n");
+        }
+
+        // A later version may give a value to a field that was null.
+        HashSet<string> present = [.. _fields, .. _fields.Select(static field => $"{field[..field.LastIndexOf(' ')]} {JsonValueKind.Null}")];
+        string[] missing =
+        [
+            .. from release in ReleasedFiles.Since("0.1.1")
+               from field in File.ReadAllLines(ReleasedFiles.PathOf(release, Listing)).Except(present)
+               select $"Breaks release {release}: {field} is missing",
+        ];
+        Assert.True(missing.Length == 0, string.Join('\n', missing));
+    }
+
+    private static IEnumerable<Command> Commands(Command parent) => parent.Subcommands.SelectMany(Commands).Prepend(parent);
+
+    private async Task RunOfflineCommandsAsync()
+    {
+        await RunAsync("--version", "init secure", "verify .", "dump .", "dump version-2/snapshot.1d", "dump version-2/log.1e");
+        await File.WriteAllTextAsync(_tool.Directory.Combine("snapshot.1"), "damaged");
+        await RunAsync(ExitCodes.DataRefused, "verify snapshot.1");
+        await RunAsync(
+            "context add prod --from secure/context.json", "context use prod", "context list", "context show prod", "context rm prod");
+        await RunUntilAsync("serve --port 0", "\"listening\"");
+    }
+
+    private async Task RunDataCommandsAsync()
+    {
+        // This data has a lock, an election, a service and configuration keys.
+        using TempDirectory data = ReleasedFiles.Copy("0.1.0", "standalone");
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = data.Path, Configure = Configure });
+        _tool.Variables["COORDINATION_SERVER"] = server.ConnectionString;
+        await File.WriteAllTextAsync(_tool.Directory.Combine("settings.json"), """{ "Shop": { "Vat": 21, "City": "Oslo" } }""");
+        await File.WriteAllTextAsync(_tool.Directory.Combine("script.txt"), "pwd");
+
+        await RunAsync(
+            "ls /in-log", "ls -l /in-log", "tree /in-log --values", "get /in-log/ephemeral", "get /in-log/binary", "stat /in-log/ephemeral",
+            "find /in-log --name multi", "create /new one", "create /new/ephemeral --ephemeral", "set /new two", "acl /new", "acl get /new",
+            "acl set /new world:anyone:cdrwa", "export /in-log", "export /new --output new.json", "rm --recursive --yes /new",
+            "import new.json", "rm /new", "shell --file script.txt", "locks", "leaders", "services", "status",
+            "restore . --subtree /in-log/multi --into /in-log/binary");
+        _tool.WithInput("password");
+        await RunAsync("acl digest ann");
+        await RunAsync(ExitCodes.NotFound, "get /missing");
+        await RunAsync(ExitCodes.CheckFailed, "doctor --strict", "config diff settings.json --root /config");
+        await RunAsync(
+            "config get --root /config", "config import settings.json --root /config", "config set Shop:Vat 7 --root /config",
+            "config rm Shop:City --root /config");
+        await RunUntilAsync("config watch --root /config", "}\n");
+        await RunUntilAsync("watch /in-log/multi --initial", "}\n");
+        await RunUntilAsync("ui --port 0", "}\n");
+    }
+
+    private async Task RunEnsembleCommandsAsync()
+    {
+        int[] ports = LoopbackPort.Free(4);
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(1, new()
+        {
+            Configure = (_, options) =>
+            {
+                Configure(options);
+                options.Admin.Port = ports[0];
+            },
+        });
+        _tool.Variables["COORDINATION_SERVER"] = ensemble.ConnectionString;
+        _tool.Variables["COORDINATION_ADMIN"] = $"127.0.0.1:{ports[0]}";
+
+        await RunAsync(
+            "status", "transfer 1", "backup backup.snapshot", "restore backup.snapshot --data-dir restored --skip-running-check",
+            "members list", $"members add 2=127.0.0.1:{ports[1]}:{ports[2]} --client-port {ports[3]} --observer", "members remove 2");
+    }
+
+    private static void Configure(CoordinationServerOptions options)
+    {
+        options.LogPreallocation = 4096;
+        options.ExtendedTypes = true;
+        options.ReconfigEnabled = true;
+        options.ContainerCheckInterval = TimeSpan.FromDays(1);
+        options.Security.SuperDigest = RecordedState.SuperDigest;
+    }
+
+    private Task RunAsync(params string[] commands) => RunAsync(ExitCodes.Success, commands);
+
+    private async Task RunAsync(int exitCode, params string[] commands)
+    {
+        foreach (string command in commands)
+            Record(command, (await _tool.RunAsync([.. command.Split(' '), "--json"])).Expect(exitCode));
+    }
+
+    private async Task RunUntilAsync(string command, string output)
+    {
+        RunningCommand running = _tool.Start([.. command.Split(' '), "--json"]);
+        await running.WaitForAsync(output);
+        Record(command, await running.InterruptAsync());
+    }
+
+    private void Record(string line, CommandResult result)
+    {
+        Command command = _tree.Parse(line.Split(' ')).Parsed.CommandResult.Command;
+        _covered.Add(command);
+        AddDocuments(Help.FullName(command), result.Output);
+
+        // Notes, warnings and errors have the same fields for all commands.
+        AddDocuments("standard error", result.Error);
+    }
+
+    private void AddDocuments(string source, string text)
+    {
+        Utf8JsonReader reader = new(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { AllowMultipleValues = true });
+        while (reader.Read())
+        {
+            JsonElement document = JsonElement.ParseValue(ref reader);
+
+            // Each kind of line has its own fields.
+            bool hasKind = document.ValueKind == JsonValueKind.Object && document.TryGetProperty("kind", out _);
+            Add(hasKind ? $"{source} ({document.GetProperty("kind")}): $" : $"{source}: $", document);
+        }
+    }
+
+    private void Add(string path, JsonElement value)
+    {
+        _fields.Add(value.ValueKind switch
+        {
+            JsonValueKind.True or JsonValueKind.False => $"{path} Boolean",
+            JsonValueKind.String when Enumerations.Contains(path.Split('.')[^1]) => $"{path} \"{value}\"",
+            var kind => $"{path} {kind}",
+        });
+        if (value.ValueKind == JsonValueKind.Array)
+        {
+            foreach (JsonElement item in value.EnumerateArray())
+                Add($"{path}[]", item);
+        }
+        else if (value.ValueKind == JsonValueKind.Object)
+        {
+            foreach (JsonProperty property in value.EnumerateObject())
+                Add($"{path}.{property.Name}", property.Value);
+        }
+    }
+}
