@@ -9,7 +9,7 @@ internal static class ServerVersion
     public const string Release = "3.9.4-coordination";
 
     /// <summary>Tools expect a build date. It is a constant so that builds are reproducible; change it with the version.</summary>
-    private const string Date = "2026-11-20 00:00 UTC";
+    private const string Date = "2026-12-26 00:00 UTC";
 
     /// <summary>The text that <c>srvr</c>, <c>stat</c>, <c>mntr</c> and <c>envi</c> show.</summary>
     public static string Full { get; } = $"{Release}-{typeof(ServerVersion).Assembly.GetName().Version!.ToString(3)}, built on {Date}";
