@@ -120,7 +120,7 @@ public sealed partial class CoordinationClient
         _loop.Authenticate(entry);
         try
         {
-            await entry.Acceptance.WaitAsync(_options.OperationTimeout, cancellationToken);
+            await entry.Acceptance.WaitAsync(_options.OperationTimeout, Time.Timeouts, cancellationToken);
         }
         catch (TimeoutException e)
         {

@@ -40,12 +40,13 @@ public sealed partial class CoordinationClient : ICoordinationClient
             throw new ArgumentException(
                 "No server is configured. Set ConnectionString, or provide the Endpoint of an embedded server.", nameof(options));
 
-        _log = new(services?.Logger ?? NullLogger.Instance);
+        ClientTime time = services?.Time ?? ClientTime.System;
+        _log = new(services?.Logger ?? NullLogger.Instance, time.Timeouts);
         _metrics = new(services?.MeterFactory, services?.Name, _options.DisableMetrics);
         _access = new(_options.DefaultAccess, services?.ChooseAccess);
-        _loop = new(_options, services?.Clock ?? SuspendAwareClock.Instance, services, _log, _metrics);
+        _loop = new(_options, time, services, _log, _metrics);
         _metrics.Show(_loop);
-        _retry = services?.ConfigureCallRetry is { } configure ? new(configure) : null;
+        _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
         _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, TlsSettings.Of(_options.Tls, services?.ConfigureTls));
         Quorum = new(_loop, _options.QuorumConfirmationAge);
     }
@@ -58,6 +59,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
 
     /// <summary>Gets the number of guaranteed deletes that are still running in the background.</summary>
     public int PendingGuaranteedDeletes => _metrics.PendingDeletes;
+
+    /// <summary>The source of time.</summary>
+    internal ClientTime Time => _loop.Time;
 
     /// <summary>The state of the session.</summary>
     internal SessionState State => _loop.Publisher.State;
@@ -92,7 +96,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         await OpenAsync(cancellationToken);
         try
         {
-            return await _loop.Publisher.WhenConnected.WaitAsync(_options.ConnectTimeout, cancellationToken);
+            return await _loop.Publisher.WhenConnected.WaitAsync(_options.ConnectTimeout, Time.Timeouts, cancellationToken);
         }
         catch (TimeoutException e)
         {

@@ -57,8 +57,8 @@ public sealed class CoordinationClientServices
     /// <summary>Gets the in-process server to connect to when the connection string is empty.</summary>
     public ICoordinationEndpoint? Endpoint { get; init; }
 
-    /// <summary>The clock; null for the machine's.</summary>
-    internal IClientClock? Clock { get; init; }
+    /// <summary>The source of time. Only tests replace it.</summary>
+    internal ClientTime Time { get; set; } = ClientTime.System;
 
     /// <summary>The host name resolver, or null to use the system's.</summary>
     internal HostResolver? Resolver { get; init; }

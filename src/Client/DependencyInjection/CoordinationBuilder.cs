@@ -20,6 +20,11 @@ internal sealed class CoordinationHooks
 
     /// <summary>Chooses ACLs by path.</summary>
     public Func<ZnodePath, IReadOnlyList<Acl>?>? ChooseAccess { get; set; }
+
+    /// <summary>
+    /// The source of time. It is not the container's <see cref="TimeProvider"/>: an application's fake clock would stop the heartbeats.
+    /// </summary>
+    public ClientTime Time { get; set; } = ClientTime.System;
 }
 
 /// <summary>The builder of one client.</summary>

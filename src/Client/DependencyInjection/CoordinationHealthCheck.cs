@@ -8,13 +8,12 @@ namespace Coordination.Client;
 /// <see cref="QuorumInquiry"/>.
 /// </summary>
 /// <param name="client">The client.</param>
-/// <param name="patience">How long the ensemble may take to answer; null for two seconds.</param>
-internal sealed class CoordinationHealthCheck(CoordinationClient client, TimeSpan? patience = null) : IHealthCheck
+internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHealthCheck
 {
     /// <summary>How often a connection may break while the ensemble is asked.</summary>
     private const int MostConnections = 3;
 
-    private readonly TimeSpan _patience = patience ?? TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -35,7 +34,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client, TimeSpa
         return state switch
         {
             SessionState.Connected when answer == QuorumAnswer.Late => HealthCheckResult.Degraded(
-                $"Connected to {client.Session.Server}, but no quorum responded within {_patience.TotalSeconds} s.", null, Data()),
+                $"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s.", null, Data()),
             SessionState.Connected when answer == QuorumAnswer.Refused => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but it rejected the quorum check: it is overloaded or its disk is full.",
                 null, Data()),
@@ -79,7 +78,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client, TimeSpa
     {
         try
         {
-            return await client.Quorum.AskAsync().WaitAsync(_patience, cancellationToken);
+            return await client.Quorum.AskAsync().WaitAsync(QuorumTimeout, client.Time.Timeouts, cancellationToken);
         }
         catch (TimeoutException)
         {

@@ -136,6 +136,7 @@ public static class CoordinationServiceCollectionExtensions
             ConfigureCallRetry = hooks.ConfigureCallRetry,
             ConfigureTls = hooks.ConfigureTls,
             ChooseAccess = hooks.ChooseAccess,
+            Time = hooks.Time,
             Endpoint = CoordinationBuilder.EndpointOf(services, builder.ServiceKey),
         });
     }

@@ -7,7 +7,8 @@ namespace Coordination.Client;
 /// thread, which enforces the session deadline.
 /// </summary>
 /// <param name="inner">The application's logger.</param>
-internal sealed class AsideLogger(ILogger inner) : ILogger, IThreadPoolWorkItem
+/// <param name="time">Times the wait for the logger.</param>
+internal sealed class AsideLogger(ILogger inner, TimeProvider time) : ILogger, IThreadPoolWorkItem
 {
     // An outage logs two entries. A backlog of this size means that the logger is stuck.
     private const int Bound = 1024;
@@ -50,8 +51,10 @@ internal sealed class AsideLogger(ILogger inner) : ILogger, IThreadPoolWorkItem
         }
 
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (TryAdd(written.SetResult))
-            await written.Task.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        if (!TryAdd(written.SetResult))
+            return;
+        await written.Task.WaitAsync(Patience, time)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <inheritdoc/>

@@ -8,6 +8,8 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
     // Without a quorum the member list cannot be read, and that is when the caller most needs to see every member.
     private volatile QuorumConfiguration? _configuration;
 
+    private TimeProvider Time => client.Time.Timeouts;
+
     /// <summary>Asks the servers. The client must be open, so that its connection string is known and valid.</summary>
     public async ValueTask<EnsembleStatus> RunAsync(EnsembleStatusOptions options, CancellationToken cancellationToken)
     {
@@ -15,7 +17,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
             throw new ArgumentOutOfRangeException(nameof(options), options.Timeout, "The timeout must be positive and at most one day.");
 
         (ServerAddress[] listed, _) = ConnectionStringParser.Parse(connectionString(), allowUnusualChroot: true);
-        List<ServerProbe> probes = [.. listed.Distinct().Select(address => new ServerProbe(address, tls, options.Timeout))];
+        List<ServerProbe> probes = [.. listed.Distinct().Select(address => new ServerProbe(address, tls, options.Timeout, Time))];
         bool hadSession = client.State == SessionState.Connected;
         EnsembleServer[] servers = await Task.WhenAll(probes.Select(probe => probe.GetStatusAsync(cancellationToken)));
         if (servers.Any(IsServingMember))
@@ -23,7 +25,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
 
         QuorumConfiguration? configuration = _configuration;
         if (configuration is not null)
-            await MemberMatcher.IdentifyAsync(probes, configuration, tls is not null, options.Timeout, cancellationToken);
+            await MemberMatcher.IdentifyAsync(probes, configuration, tls is not null, options.Timeout, Time, cancellationToken);
         await Task.WhenAll(probes.Where((probe, i) => probe.Id is null && IsServingMember(servers[i]))
             .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.AskAsync("conf", cancellationToken))));
 
@@ -59,8 +61,8 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
 
     private async Task ReadConfigurationAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var timer = new CancellationTokenSource(timeout, Time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {
             _configuration = await client.GetConfigAsync(deadline.Token);
@@ -83,6 +85,6 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
             return [];
 
         return [.. missing.Where(static member => MemberMatcher.ClientAddressOf(member) is not null)
-            .Select(member => new ServerProbe(MemberMatcher.ClientAddressOf(member)!.Value, tls: null, timeout) { Id = member.Id })];
+            .Select(member => new ServerProbe(MemberMatcher.ClientAddressOf(member)!.Value, tls: null, timeout, Time) { Id = member.Id })];
     }
 }

@@ -14,14 +14,19 @@ internal static class MemberMatcher
 
     /// <summary>Sets the ID of each probe that has none and whose address belongs to exactly one member.</summary>
     public static async Task IdentifyAsync(
-        IReadOnlyList<ServerProbe> probes, QuorumConfiguration configuration, bool tls, TimeSpan timeout, CancellationToken cancellationToken)
+        IReadOnlyList<ServerProbe> probes,
+        QuorumConfiguration configuration,
+        bool tls,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken cancellationToken)
     {
         if (probes.All(static probe => probe.Id is not null))
             return;
 
         string[] hosts = [.. probes.Select(static probe => probe.Address.Host).Concat(configuration.Members.Select(HostOf))
             .Distinct(StringComparer.OrdinalIgnoreCase)];
-        IPAddress[][] resolved = await Task.WhenAll(hosts.Select(host => ResolveAsync(host, timeout, cancellationToken)));
+        IPAddress[][] resolved = await Task.WhenAll(hosts.Select(host => ResolveAsync(host, timeout, time, cancellationToken)));
         Dictionary<string, IPAddress[]> addresses = hosts.Zip(resolved).ToDictionary(StringComparer.OrdinalIgnoreCase);
         bool SameHost(string one, string other) =>
             string.Equals(one, other, StringComparison.OrdinalIgnoreCase) || addresses[one].Intersect(addresses[other]).Any();
@@ -38,11 +43,11 @@ internal static class MemberMatcher
 
     private static string HostOf(QuorumMember member) => ClientAddressOf(member)?.Host ?? member.Addresses[0].Host;
 
-    private static async Task<IPAddress[]> ResolveAsync(string host, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async Task<IPAddress[]> ResolveAsync(string host, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         try
         {
-            return await Dns.GetHostAddressesAsync(host, cancellationToken).WaitAsync(timeout, cancellationToken);
+            return await Dns.GetHostAddressesAsync(host, cancellationToken).WaitAsync(timeout, time, cancellationToken);
         }
         catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
         {

@@ -9,7 +9,7 @@ using System.Text;
 namespace Coordination.Client;
 
 /// <summary>Sends four-letter commands to one server, each on a connection of its own.</summary>
-internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeSpan timeout)
+internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeSpan timeout, TimeProvider time)
 {
     private const int MaxReplyBytes = 1024 * 1024;
 
@@ -35,8 +35,8 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
 
     private async Task<(string? Reply, string? Problem)> TrySendAsync(string command, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var timer = new CancellationTokenSource(timeout, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {
             // The system resolver does not always honor a token, so the wait ends separately.

@@ -14,9 +14,10 @@ internal sealed class CallRetry
 
     /// <summary>Builds the pipeline.</summary>
     /// <param name="configure">The application's choice.</param>
-    public CallRetry(Action<ResiliencePipelineBuilder> configure)
+    /// <param name="time">Times the pauses.</param>
+    public CallRetry(Action<ResiliencePipelineBuilder> configure, TimeProvider time)
     {
-        var builder = new ResiliencePipelineBuilder();
+        var builder = new ResiliencePipelineBuilder { TimeProvider = time };
         configure(builder);
         _pipeline = builder.Build();
     }

@@ -100,7 +100,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         SessionInfo session = operations.Loop.Publisher.Session;
         try
         {
-            await NoneIsUnderWayAsync().WaitAsync(session.Timeout, session.Lost);
+            await NoneIsUnderWayAsync().WaitAsync(session.Timeout, operations.Loop.Time.Timeouts, session.Lost);
         }
         catch (OperationCanceledException)
         {
@@ -128,7 +128,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         await task.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
 
     // Of a closed client the next attempt says so.
-    private async Task PauseAsync(TimeSpan pause) => await Task.Delay(pause, closing)
+    private async Task PauseAsync(TimeSpan pause) => await Task.Delay(pause, operations.Loop.Time.Pauses, closing)
         .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task CountedAsync(Func<Task> work, ZnodePath path)
@@ -279,11 +279,11 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             }
             catch (Exception e) when (Refusal.IsTransient(e) && !closing.IsCancellationRequested)
             {
-                await Task.Delay(Pause, closing);
+                await Task.Delay(Pause, operations.Loop.Time.Pauses, closing);
             }
             catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
             {
-                await Task.Delay(PauseWhileRefused, closing);
+                await Task.Delay(PauseWhileRefused, operations.Loop.Time.Pauses, closing);
             }
         }
     }

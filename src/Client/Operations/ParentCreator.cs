@@ -71,7 +71,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
                 Reply<Create2Response> reply =
                     (await operations.CreateOnceAsync(path, [], kind, isRetry: false, cancellationToken, Expected)).Reply;
                 if (reply.Error == ErrorCode.Ok && !persistent && options.TemporaryParentsUnder is { } kept)
-                    operations.Parents.ParentAnswered(path, reply.Error, reply.Body.Stat.Czxid, kept, Environment.TickCount64);
+                    operations.Parents.ParentAnswered(path, reply.Error, reply.Body.Stat.Czxid, kept, operations.Loop.Time.Milliseconds);
                 if (reply.Error != ErrorCode.Unimplemented || persistent)
                     return reply.Error;
                 operations.Parents.ContainersUnknown = true;

@@ -7,7 +7,7 @@ namespace Coordination.Client;
 /// any failure that matters also fails the descendant's create.
 /// </summary>
 internal sealed class CreateParentRequest(
-    TemporaryParents parents, ZnodePath path, ZnodePath kept, CreateRequest body, PendingRequest descendant)
+    TemporaryParents parents, ZnodePath path, ZnodePath kept, CreateRequest body, PendingRequest descendant, ClientTime time)
     : PendingRequest(OpCode.CreateContainer, BreakRule.OutcomeUnknown)
 {
     public override bool IsAbandoned => descendant.IsAbandoned;
@@ -19,7 +19,7 @@ internal sealed class CreateParentRequest(
         long czxid = header.Error == ErrorCode.Ok ? Create2Response.Read(ref reader).Stat.Czxid : 0;
         if (header.Error == ErrorCode.Unimplemented)
             parents.ContainersUnknown = true;
-        parents.ParentAnswered(path, header.Error, czxid, kept, Environment.TickCount64);
+        parents.ParentAnswered(path, header.Error, czxid, kept, time.Milliseconds);
     }
 
     public override void Fail(RequestFailure failure, string detail)

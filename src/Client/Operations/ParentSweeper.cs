@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Protocol;
 
 namespace Coordination.Client;
@@ -27,19 +28,22 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
 
     private TemporaryParents Parents => operations.Parents;
 
+    private ClientTime Time => operations.Loop.Time;
+
     private bool IsConnected => operations.Loop.Publisher.State == SessionState.Connected;
 
     /// <summary>Starts sweeping in the background, until no parents are left.</summary>
     public void Start() => ThreadPool.UnsafeQueueUserWorkItem(static sweeper => _ = sweeper.RunAsync(), this, preferLocal: false);
 
     /// <summary>Deletes the parents that are empty and that only this client has used, if a server responds promptly. Never fails.</summary>
+    [SuppressMessage("ApiDesign", "RS0030:Do not use banned APIs", Justification = "CancelAfter uses the source's own TimeProvider.")]
     public async Task SweepBeforeCloseAsync()
     {
-        if (closing.IsCancellationRequested || !IsConnected || Parents.TakeDue(Environment.TickCount64, isClosing: true) is not [_, ..] due)
+        if (closing.IsCancellationRequested || !IsConnected || Parents.TakeDue(Time.Milliseconds, isClosing: true) is not [_, ..] due)
             return;
 
-        using var timeout = new CancellationTokenSource(FirstResponseAtClose);
-        await SweepAsync(due, Environment.TickCount64, () => timeout.CancelAfter(SweepAtClose), timeout.Token);
+        using var timeout = new CancellationTokenSource(FirstResponseAtClose, Time.Pauses);
+        await SweepAsync(due, Time.Milliseconds, () => timeout.CancelAfter(SweepAtClose), timeout.Token);
     }
 
     /// <summary>Checks the parents that are due at a time, and deletes those that can go. Never fails.</summary>
@@ -69,10 +73,11 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
     {
         do
         {
-            await Task.Delay(Interval, closing).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Interval, Time.Pauses, closing)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             if (closing.IsCancellationRequested || operations.Loop.Ended.IsCompleted)
                 return;
-            await SweepAsync(Environment.TickCount64);
+            await SweepAsync(Time.Milliseconds);
         }
         while (!Parents.TryEndSweeps());
     }
@@ -116,8 +121,8 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
         if (empty.Count == 0 || !IsConnected)
             return;
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(DeleteTimeout);
+        using var timer = new CancellationTokenSource(DeleteTimeout, Time.Timeouts);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         MultiOperation[] deletes = [.. empty.Select(parent => new MultiOperation(OpCode.Delete, operations.Paths.ToServer(parent.Path), Version: 0))];
         Reply<MultiResponse> reply = await SendAsync(new TransactionCall(new(deletes)), timeout.Token);
         if (reply.Error != ErrorCode.Ok)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Client;
@@ -28,7 +27,8 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
     /// <returns>The znode.</returns>
     public async ValueTask<Znode> RunAsync(ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
-        long began = Stopwatch.GetTimestamp();
+        ClientTime time = operations.Loop.Time;
+        long began = time.Timeouts.GetTimestamp();
 
         // From the system each time, though that is a call: processes started from one snapshot would count on alike, and delete each other's znodes.
         string prefix = $"_c_{Guid.NewGuid():D}-";
@@ -69,11 +69,11 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                         throw Refusal.OfCreate(reply.Error, options, named, operations.CreatesParentOf(named, options));
                     await parents.EnsureAsync(parent, options, cancellationToken);
                 }
-                catch (Exception e) when (Refusal.IsTransient(e) && attempt < MostAttempts && Stopwatch.GetElapsedTime(began) < patience)
+                catch (Exception e) when (Refusal.IsTransient(e) && attempt < MostAttempts && time.Timeouts.GetElapsedTime(began) < patience)
                 {
                     // Looks for its znode before it creates again. A broken connection makes a pause by itself, a busy server does not.
                     if (e is CoordinationException { Code: ErrorCode.ThrottledOp })
-                        await Task.Delay(AfterThrottling, cancellationToken);
+                        await Task.Delay(AfterThrottling, time.Pauses, cancellationToken);
                 }
             }
         }

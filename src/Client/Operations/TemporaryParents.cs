@@ -9,7 +9,7 @@ internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
 /// <summary>
 /// What the client knows about the parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>: which ones probably exist,
-/// and which ones it created and can delete. Times are in milliseconds of <see cref="Environment.TickCount64"/>.
+/// and which ones it created and can delete. Times are values of <see cref="ClientTime.Milliseconds"/>.
 /// </summary>
 internal sealed class TemporaryParents
 {

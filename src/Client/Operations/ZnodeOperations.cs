@@ -53,7 +53,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         ZnodeChildren? siblings = list is null ? null : await TryListAsync(list, parent);
         Reply<Create2Response> reply = await creating;
         if (kept is not null)
-            Parents.ChildAnswered(parent, reply.Error, Environment.TickCount64);
+            Parents.ChildAnswered(parent, reply.Error, loop.Time.Milliseconds);
         return new(reply, siblings);
     }
 
@@ -223,7 +223,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
     {
         int levels = kept is null || Parents.ContainersUnknown || parent.Value.Length > MaxPipelinedPath
             ? 0
-            : Parents.CountUncertain(parent, Environment.TickCount64);
+            : Parents.CountUncertain(parent, loop.Time.Milliseconds);
         if (levels == 0 && list is null)
             return null;
 
@@ -233,7 +233,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         for (int i = levels - 1; i >= 0; i--)
         {
             var body = new CreateRequest(paths.ToServer(parent), [], access.For(parent, wanted: null), CreateMode.Container);
-            group[i] = new CreateParentRequest(Parents, parent, kept!.Value, body, create);
+            group[i] = new CreateParentRequest(Parents, parent, kept!.Value, body, create, loop.Time);
             parent = i > 0 ? parent.Parent : parent;
         }
 

@@ -38,7 +38,7 @@ internal sealed partial class SessionDriver
             return;
 
         ServerConnection connection = _connection!;
-        TimeSpan now = clock.Now;
+        TimeSpan now = _clock.Now;
         switch (step.Action)
         {
             case SaslAction.Send when connection.Stage == ConnectionStage.AcquiringTicket:

@@ -160,14 +160,14 @@ internal sealed partial class SessionDriver
     }
 
     private void ClosedByServer(ServerConnection connection) =>
-        Disconnect(IsEstablished ? requests.ExplainClose(connection, clock.Now) : connection.Failure);
+        Disconnect(IsEstablished ? requests.ExplainClose(connection, _clock.Now) : connection.Failure);
 
     /// <summary>Handles a lost connection: resolves the requests in flight, notifies listeners and starts reconnecting.</summary>
     private void Disconnect(string reason)
     {
         if (!IsEstablished)
         {
-            AttemptFailed(reason, clock.Now, wasCutOff: _connection!.Stage == ConnectionStage.Handshaking);
+            AttemptFailed(reason, _clock.Now, wasCutOff: _connection!.Stage == ConnectionStage.Handshaking);
             return;
         }
 
@@ -195,7 +195,7 @@ internal sealed partial class SessionDriver
 
     private void SuspendRequests(string reason)
     {
-        _outageSince = clock.Now;
+        _outageSince = _clock.Now;
         requests.Suspend(reason);
     }
 

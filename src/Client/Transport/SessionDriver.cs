@@ -14,7 +14,7 @@ internal sealed partial class SessionDriver(
     RequestPipeline requests,
     CredentialList credentials,
     SaslAuthenticator? sasl,
-    IClientClock clock,
+    ClientTime time,
     ILogger log,
     ClientMetrics metrics)
 {
@@ -32,6 +32,7 @@ internal sealed partial class SessionDriver(
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
 
     private readonly HistoryMonitor _history = new(session, publisher, requests, log);
+    private readonly IClientClock _clock = time.Clock;
     private ServerConnection? _connection;
     private bool _isNewSession;
     private bool _isClosing;
@@ -50,6 +51,8 @@ internal sealed partial class SessionDriver(
 
     private bool IsEstablished => _connection is { Stage: ConnectionStage.Established };
 
+    private TimeSpan CloseBy => time.FromPauseClock(_closeBy);
+
     private bool CanCloseGracefully => _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
 
     /// <summary>Runs one iteration: timers, connecting, reading and writing.</summary>
@@ -61,16 +64,16 @@ internal sealed partial class SessionDriver(
         if (session.State == SessionState.Closed)
             return false;
 
-        TimeSpan now = clock.Now;
+        TimeSpan now = _clock.Now;
         session.Hold(isHeld, now);
         CheckDeadline(now);
-        connector.RunTimers(now);
+        connector.RunTimers();
         if (!_isClosing || CanCloseGracefully)
             StepConnection(now);
         if (!(hasJustRead && requests.InFlight == 0) && _connection is { } readable)
             ReceiveFrames(readable);
 
-        now = clock.Now;
+        now = _clock.Now;
         CheckDeadline(now);
         if (_connection is { Stage: ConnectionStage.Established } established)
             SendDue(established, now);
@@ -80,7 +83,7 @@ internal sealed partial class SessionDriver(
         if (!IsEstablished)
             requests.FailOverdue(connector.Failures, now);
         publisher.Deadline(session.Deadline);
-        return !(_isClosing && (!CanCloseGracefully || now >= _closeBy)) && session.State != SessionState.Closed;
+        return !(_isClosing && (!CanCloseGracefully || now >= CloseBy)) && session.State != SessionState.Closed;
     }
 
     /// <summary>Sends queued requests on a caller's thread, and does nothing else.</summary>
@@ -93,7 +96,7 @@ internal sealed partial class SessionDriver(
             return false;
         }
 
-        TimeSpan now = clock.Now;
+        TimeSpan now = _clock.Now;
         session.Hold(isHeld, now);
         if (session.DeadlinePassed(now) || session.ConnectionIsDead(now) || !inbox.TryDrainRequests(requests))
             return false;
@@ -106,7 +109,7 @@ internal sealed partial class SessionDriver(
     /// <summary>Returns when the next iteration must run if no input arrives.</summary>
     public TimeSpan NextDue()
     {
-        TimeSpan now = clock.Now;
+        TimeSpan now = _clock.Now;
         TimeSpan next = connector.NextDue(now, now + (session.Held ? MaxWaitWhileHeld : MaxWait));
         if (IsEstablished)
             next = Durations.Min(next, session.NextWhileConnected());
@@ -114,17 +117,17 @@ internal sealed partial class SessionDriver(
             next = Durations.Min(Durations.Min(next, _connection?.StageDeadline), requests.FirstTimeout);
         if (session.Id != 0 && !session.ClosesOldSession)
             next = Durations.Min(next, session.Deadline.LostAt);
-        return _isClosing ? Durations.Min(next, _closeBy) : next;
+        return _isClosing ? Durations.Min(next, CloseBy) : next;
     }
 
     /// <summary>Adds a credential, and sends it if the client is connected.</summary>
-    public void AddCredential(CredentialEntry entry) => credentials.Add(entry, IsEstablished ? _connection : null, clock.Now);
+    public void AddCredential(CredentialEntry entry) => credentials.Add(entry, IsEstablished ? _connection : null, _clock.Now);
 
     /// <summary>Starts a graceful close: queued requests are sent first, then the request that closes the session.</summary>
     public void BeginClose()
     {
         _isClosing = true;
-        _closeBy = clock.Now + Durations.Min(session.Timeout / 3, MaxCloseTime);
+        _closeBy = time.PauseClock.Now + Durations.Min(session.Timeout / 3, MaxCloseTime);
     }
 
     /// <summary>Publishes the final state.</summary>
@@ -184,7 +187,7 @@ internal sealed partial class SessionDriver(
             // The token is canceled first: once the server has read the request, other clients can acquire this session's locks.
             publisher.CancelLostToken();
             requests.Write(connection, InternalRequests.CloseSession(), now);
-            connection.Enter(ConnectionStage.ClosingSession, _closeBy);
+            connection.Enter(ConnectionStage.ClosingSession, CloseBy);
         }
     }
 
@@ -215,7 +218,7 @@ internal sealed partial class SessionDriver(
 
     private void HandleFrame(ServerConnection connection, ReadOnlySpan<byte> frame)
     {
-        TimeSpan now = clock.Now;
+        TimeSpan now = _clock.Now;
         var reader = new JuteReader(frame);
         if (connection.Stage == ConnectionStage.Handshaking)
         {
@@ -253,7 +256,7 @@ internal sealed partial class SessionDriver(
                 RejectCredentials();
                 break;
             case ReplyOutcome.SessionClosed when _isClosing:
-                _closeBy = now;
+                _closeBy = TimeSpan.Zero;
                 break;
             case ReplyOutcome.SessionClosed:
                 SessionEnded("the client closed it", now);

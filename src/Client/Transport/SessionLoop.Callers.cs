@@ -62,7 +62,7 @@ internal sealed partial class SessionLoop
         Interlocked.Exchange(ref _holdsReleased, released);
         if (!IsHeld)
             return;
-        await released.Task.WaitAsync(HoldReleaseTimeout)
+        await released.Task.WaitAsync(HoldReleaseTimeout, Time.Timeouts)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -29,6 +29,7 @@ internal sealed partial class SessionLoop
     private readonly RequestPipeline _requests;
     private readonly Connector _connector;
     private readonly SessionDriver _driver;
+    private readonly ITimer? _advances;
     private int _holds;
     private TaskCompletionSource? _holdsReleased;
     private TimeSpan _nextIterationAt;
@@ -36,22 +37,27 @@ internal sealed partial class SessionLoop
 
     /// <summary>Builds the loop and its parts. Nothing runs before <see cref="Start"/>.</summary>
     public SessionLoop(
-        CoordinationOptions options, IClientClock clock, CoordinationClientServices? services, ILogger log, ClientMetrics metrics)
+        CoordinationOptions options, ClientTime time, CoordinationClientServices? services, ILogger log, ClientMetrics metrics)
     {
         _operationTimeout = options.OperationTimeout;
-        _clock = clock;
+        Time = time;
+        _clock = time.Clock;
         _log = log;
         _session = new(options.SessionTimeout, options.LostSafetyMargin, options.AllowReadOnly);
         if (services?.Resume is { } ticket)
-            _session.Adopt(ticket, clock.Now);
-        Publisher = new(options.SessionTimeout, clock, log);
+            _session.Adopt(ticket, _clock.Now);
+        Publisher = new(options.SessionTimeout, _clock, log);
         _inbox = new(_wake);
-        _completions = new(new(ReplaceThread), clock, metrics);
+        _completions = new(new(ReplaceThread), time.PauseClock, metrics);
         _requests = new(options, _session, Publisher, _completions, log);
-        _connector = new(options, services, _session, _inbox, _ioLock, _wake, clock, log);
+        _connector = new(options, services, _session, _inbox, _ioLock, _wake, time, log);
         SaslAuthenticator? sasl = options.Sasl.Mechanism == SaslMechanism.None ? null : new(options.Sasl, options.ConnectTimeout, _inbox);
-        _driver = new(_session, Publisher, _connector, _requests, new(options.Credentials), sasl, clock, log, metrics);
+        _driver = new(_session, Publisher, _connector, _requests, new(options.Credentials), sasl, time, log, metrics);
+        _advances = time.OnAdvance(_wake.Wake);
     }
+
+    /// <summary>The source of time.</summary>
+    public ClientTime Time { get; }
 
     /// <summary>The application's view of the session.</summary>
     public SessionPublisher Publisher { get; }
@@ -194,6 +200,8 @@ internal sealed partial class SessionLoop
             _driver.Abort();
             _wake.Dispose();
         }
+
+        _advances?.Dispose();
 
         // A continuation of a failed call may wait for Ended, so that completes first.
         _ended.TrySetResult();

@@ -117,7 +117,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp && _czxid is not null)
         {
             // Not at the first look: until the next one another znode may have the name.
-            await Task.Delay(AfterThrottling, cancellationToken);
+            await Task.Delay(AfterThrottling, reads.Loop.Time.Pauses, cancellationToken);
             Release();
             return true;
         }

@@ -34,6 +34,7 @@ internal sealed class TreeWatch : WatchPump
     /// <param name="observer">The observer.</param>
     /// <param name="log">Where a throwing observer is told.</param>
     public TreeWatch(WatchedReads reads, ZnodePath root, TreeObserveOptions options, IObserver<TreeChange> observer, ILogger log)
+        : base(reads.Loop.Time)
     {
         _reads = reads;
         _root = root;

@@ -9,8 +9,9 @@ namespace Coordination.Client;
 /// </summary>
 /// <typeparam name="TView">The view.</typeparam>
 /// <param name="traits">What to know about it.</param>
+/// <param name="time">Times the pause before a retry.</param>
 /// <param name="log">Where throwing observers are told.</param>
-internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ILogger log) : WatchPump
+internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime time, ILogger log) : WatchPump(time)
     where TView : class
 {
     private readonly Lock _subscribersGate = new();
@@ -127,7 +128,8 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ILogger log) 
 /// <param name="reads">Reads with watches.</param>
 /// <param name="path">The znode.</param>
 /// <param name="log">Where throwing observers are told.</param>
-internal sealed class ZnodeWatch(WatchedReads reads, ZnodePath path, ILogger log) : ViewWatch<ZnodeView>(ZnodeViewTraits.Instance, log)
+internal sealed class ZnodeWatch(WatchedReads reads, ZnodePath path, ILogger log)
+    : ViewWatch<ZnodeView>(ZnodeViewTraits.Instance, reads.Loop.Time, log)
 {
     /// <inheritdoc/>
     protected override void StartListening() => reads.Add(WatchKind.Data, path, this);
@@ -144,7 +146,8 @@ internal sealed class ZnodeWatch(WatchedReads reads, ZnodePath path, ILogger log
 /// <param name="reads">Reads with watches.</param>
 /// <param name="path">The parent.</param>
 /// <param name="log">Where throwing observers are told.</param>
-internal sealed class ChildrenWatch(WatchedReads reads, ZnodePath path, ILogger log) : ViewWatch<ChildrenView>(ChildrenViewTraits.Instance, log)
+internal sealed class ChildrenWatch(WatchedReads reads, ZnodePath path, ILogger log)
+    : ViewWatch<ChildrenView>(ChildrenViewTraits.Instance, reads.Loop.Time, log)
 {
     private readonly Lock _parentGate = new();
     private bool _waitsForParent;

@@ -24,7 +24,7 @@ internal enum WatchSignals
 /// Turns the session thread's notes into work on the pool, one step at a time: however many notes come, they are worked off as one.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer, and its wait handle is never used.")]
-internal abstract class WatchPump : IWatchListener
+internal abstract class WatchPump(ClientTime time) : IWatchListener
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
@@ -126,7 +126,7 @@ internal abstract class WatchPump : IWatchListener
             catch (Exception e) when (Refusal.IsTransient(e))
             {
                 // The next connection says so; the pause is for a failure that came without a break.
-                await Task.Delay(RetryPause);
+                await Task.Delay(RetryPause, time.Pauses);
                 lock (_gate)
                     _signals |= WatchSignals.Changed;
             }

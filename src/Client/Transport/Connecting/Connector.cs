@@ -16,7 +16,7 @@ internal sealed class Connector
     private readonly ClientSession _session;
     private readonly RequestInbox _inbox;
     private readonly WakeUp _wake;
-    private readonly IClientClock _clock;
+    private readonly ClientTime _time;
     private readonly ILogger _log;
     private readonly HostAddresses _hosts;
     private readonly TlsSettings? _tls;
@@ -35,15 +35,15 @@ internal sealed class Connector
         RequestInbox inbox,
         Lock ioLock,
         WakeUp wake,
-        IClientClock clock,
+        ClientTime time,
         ILogger log)
     {
-        (_options, _session, _inbox, _wake, _clock, _log) = (options, session, inbox, wake, clock, log);
+        (_options, _session, _inbox, _wake, _time, _log) = (options, session, inbox, wake, time, log);
         _hosts = new(services?.Resolver ?? HostResolver.Default);
         _tls = TlsSettings.Of(options.Tls, services?.ConfigureTls);
-        _timers = new(clock, wake.Wake);
+        _timers = new(time.PauseClock, wake.Wake);
         _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock);
-        ReadWriteSearch = new(_hosts, _tls, _timers, inbox);
+        ReadWriteSearch = new(_hosts, _tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
     }
 
     /// <summary>The servers. They are set before the I/O thread starts.</summary>
@@ -65,7 +65,7 @@ internal sealed class Connector
     /// <summary>Starts making passes until <see cref="Succeeded"/> is called.</summary>
     public void Reconnect() => _retry.Start();
 
-    public void RunTimers(TimeSpan now) => _timers.RunDue(now);
+    public void RunTimers() => _timers.RunDue();
 
     /// <summary>Starts or ends a pass, advances the current attempt, and checks its time limit.</summary>
     /// <returns>A connection that is ready for the session handshake and now belongs to the caller, or null.</returns>
@@ -106,7 +106,9 @@ internal sealed class Connector
         if (_hasPassFailed)
             return now;
 
-        TimeSpan next = Durations.Min(Durations.Min(limit, Attempt?.StageDeadline ?? _lookup?.Deadline), _timers.NextDue);
+        TimeSpan next = Durations.Min(limit, Attempt?.StageDeadline ?? _lookup?.Deadline);
+        if (_timers.NextDue is { } timer)
+            next = Durations.Min(next, _time.FromPauseClock(timer));
         return _retry.IsPassRequested ? Durations.Min(next, _session.MayCloseOldAt) : next;
     }
 
@@ -216,7 +218,7 @@ internal sealed class Connector
             _candidates.Add((new(address, lookup.Server.Port), lookup.Server.Host));
         if (failure is not null)
             Failures.Add(lookup.Server.ToString(), failure);
-        TryNext(_clock.Now);
+        TryNext(_time.Clock.Now);
     }
 
     // The TLS handshake has its own thread, because it reads certificate files and calls the application.
@@ -250,7 +252,7 @@ internal sealed class Connector
         if (connection != Attempt)
             channel?.Dispose();
         else if (channel is null)
-            Abandon(connection, failure, _clock.Now);
+            Abandon(connection, failure, _time.Clock.Now);
         else
             connection.Tls = channel;
     }

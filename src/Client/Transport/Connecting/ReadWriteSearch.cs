@@ -10,7 +10,7 @@ namespace Coordination.Client;
 /// intervals. It runs on the thread pool, because no deadline depends on it.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Stop disposes the source.")]
-internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, TimeProvider time, RequestInbox inbox)
+internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, TimeProvider pauses, TimeProvider timeouts, RequestInbox inbox)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
@@ -50,7 +50,7 @@ internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, Tim
     {
         for (TimeSpan delay = FirstDelay; ; delay = Durations.Min(delay * 2, MaxDelay))
         {
-            await Task.Delay(delay, time, cancellationToken);
+            await Task.Delay(delay, pauses, cancellationToken);
 
             // The timer fires on the I/O thread, which must not run the search.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -72,7 +72,7 @@ internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, Tim
         hosts.Refresh(host, _ => refreshed.SetResult());
 
         // After a timeout, the last good addresses apply. The timer fires on the I/O thread, so the search must leave it.
-        await refreshed.Task.WaitAsync(hosts.WaitFor(host, ResponseTimeout), time, cancellationToken)
+        await refreshed.Task.WaitAsync(hosts.WaitFor(host, ResponseTimeout), timeouts, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         return hosts.LastGood(host);
@@ -80,7 +80,7 @@ internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, Tim
 
     private async Task<bool> HasQuorumAsync(IPEndPoint endPoint, string host, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource timeout = new(ResponseTimeout, time);
+        using CancellationTokenSource timeout = new(ResponseTimeout, timeouts);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try

@@ -41,7 +41,7 @@ internal sealed class LoopTimeProvider(IClientClock clock, Action wake) : TimePr
         return timer;
     }
 
-    public void RunDue(TimeSpan now)
+    public void RunDue()
     {
         LoopTimer[] due;
         lock (_timers)
@@ -49,6 +49,7 @@ internal sealed class LoopTimeProvider(IClientClock clock, Action wake) : TimePr
             if (_timers.Count == 0)
                 return;
 
+            TimeSpan now = clock.Now;
             due = [.. _timers.Where(timer => timer.DueAt <= now)];
             _timers.RemoveAll(timer => timer.DueAt <= now);
         }

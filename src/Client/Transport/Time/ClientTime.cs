@@ -1,0 +1,74 @@
+namespace Coordination.Client;
+
+/// <summary>
+/// The source of time for one client. Every timeout and retry reads it. A test can stop the timeouts while the pauses keep running, so
+/// that the client still reconnects and retries but never gives up by itself.
+/// </summary>
+internal sealed class ClientTime
+{
+    private static readonly TimeSpan SmallestStep = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>Uses one provider for everything, unless <paramref name="pauses"/> is set.</summary>
+    public ClientTime(TimeProvider timeouts, TimeProvider? pauses = null)
+    {
+        Timeouts = timeouts;
+        Pauses = pauses ?? timeouts;
+        Clock = ClockOf(Timeouts);
+        PauseClock = Pauses == Timeouts ? Clock : ClockOf(Pauses);
+    }
+
+    /// <summary>The machine's time. Its clocks keep running while the machine is suspended.</summary>
+    public static ClientTime System { get; } = new(TimeProvider.System);
+
+    /// <summary>Times the waits that end in a failure.</summary>
+    public TimeProvider Timeouts { get; }
+
+    /// <summary>Times the pauses between retries, housekeeping, and how long a closing client waits for the server.</summary>
+    public TimeProvider Pauses { get; }
+
+    /// <summary>The I/O thread's clock for <see cref="Timeouts"/>, which include the heartbeats and the session deadline.</summary>
+    public IClientClock Clock { get; }
+
+    /// <summary>The I/O thread's clock for <see cref="Pauses"/>.</summary>
+    public IClientClock PauseClock { get; }
+
+    /// <summary>The time of <see cref="Pauses"/> in milliseconds since an arbitrary origin.</summary>
+    public long Milliseconds => Pauses.GetTimestamp() / (Pauses.TimestampFrequency / 1000);
+
+    /// <summary>Converts a time of <see cref="PauseClock"/> to one of <see cref="Clock"/>.</summary>
+    public TimeSpan FromPauseClock(TimeSpan time) => PauseClock == Clock ? time : Clock.Now + (time - PauseClock.Now);
+
+    /// <summary>
+    /// Calls <paramref name="wake"/> whenever a test advances <see cref="Timeouts"/>, because a thread can sleep only in real time.
+    /// </summary>
+    /// <returns>The timer to dispose, or null for the machine's time.</returns>
+    public ITimer? OnAdvance(Action wake)
+    {
+        if (Timeouts == TimeProvider.System)
+            return null;
+
+        // A periodic timer would fire once for every period that was skipped.
+        ITimer? timer = null;
+        timer = Timeouts.CreateTimer(_ => Advanced(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer.Change(SmallestStep, Timeout.InfiniteTimeSpan);
+        return timer;
+
+        void Advanced()
+        {
+            timer!.Change(SmallestStep, Timeout.InfiniteTimeSpan);
+            wake();
+        }
+    }
+
+    private static IClientClock ClockOf(TimeProvider time) => time == TimeProvider.System ? SuspendAwareClock.Instance : new ProviderClock(time);
+
+    private sealed class ProviderClock(TimeProvider time) : IClientClock
+    {
+        // The session treats zero as a time long ago.
+        private static readonly TimeSpan Origin = TimeSpan.FromDays(365);
+
+        private readonly long _start = time.GetTimestamp();
+
+        public TimeSpan Now => Origin + time.GetElapsedTime(_start);
+    }
+}
