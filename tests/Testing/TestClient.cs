@@ -1,0 +1,43 @@
+using Coordination.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Testing;
+
+/// <summary>
+/// Creates clients whose failure timeouts fire only when the test advances their clock, so that a busy machine cannot fail a test.
+/// </summary>
+/// <remarks>
+/// The clock drives the connect and operation timeouts, the heartbeats, the session deadline and the status probes. Reconnects, retry pauses,
+/// the cleanup of lock parents and the wait of a closing client stay in real time. A client on a stopped clock sends no heartbeats, so
+/// give its server a stopped clock too. For a server that runs in real time, pass <see cref="TimeProvider.System"/>.
+/// </remarks>
+public static class TestClient
+{
+    /// <summary>Creates a client like <see cref="CoordinationClient.Create"/>. Without a clock, no timeout ever fires.</summary>
+    public static CoordinationClient Create(string connectionString, Action<CoordinationOptions>? configure = null, TimeProvider? clock = null)
+    {
+        var options = new CoordinationOptions { ConnectionString = connectionString };
+        configure?.Invoke(options);
+        return From(options, services: null, clock);
+    }
+
+    /// <summary>
+    /// Creates a client like its constructor. To control what otherwise stays in real time, pass the clock as <paramref name="pauses"/> too.
+    /// </summary>
+    public static CoordinationClient From(
+        CoordinationOptions options, CoordinationClientServices? services = null, TimeProvider? clock = null, TimeProvider? pauses = null)
+    {
+        services ??= new();
+        services.Time = TimeOf(clock, pauses);
+        return new(options, services);
+    }
+
+    /// <summary>Makes a client in a container behave like one from <see cref="Create"/>.</summary>
+    public static ICoordinationBuilder UseTestClock(this ICoordinationBuilder builder, TimeProvider? clock = null)
+    {
+        builder.Services.Configure<CoordinationHooks>(CoordinationBuilder.NameOf(builder.ServiceKey), hooks => hooks.Time = TimeOf(clock, null));
+        return builder;
+    }
+
+    private static ClientTime TimeOf(TimeProvider? clock, TimeProvider? pauses) => new(clock ?? new ClientClock(), pauses ?? TimeProvider.System);
+}
