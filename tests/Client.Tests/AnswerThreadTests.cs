@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -43,7 +44,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
             Task<bool>[] callers = [.. Enumerable.Range(0, 2).Select(_ => Task.Run(async () =>
             {
                 await client.ExistsAsync("/", Cancelled);
-                return both.SignalAndWait(TimeSpan.FromSeconds(30), Cancelled);
+                return both.SignalAndWait(Hang.Limit, Cancelled);
             }))];
             Assert.All(await Task.WhenAll(callers), Assert.True);
         }
@@ -60,7 +61,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
             for (int i = 0; i < 50; i++)
             {
                 await client.ExistsAsync("/", Cancelled);
-                Assert.True(client.ExistsAsync("/", Cancelled).AsTask().Wait(TimeSpan.FromSeconds(30), Cancelled));
+                Assert.True(client.ExistsAsync("/", Cancelled).AsTask().Wait(Hang.Limit, Cancelled));
             }
         });
     }
@@ -68,7 +69,8 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     [Fact]
     public async Task Whoever_blocks_for_good_keeps_a_thread_and_not_the_session()
     {
-        await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(4));
+        var clock = new ClientClock();
+        await using CoordinationClient client = server.Connect(clock: clock);
         SessionInfo session = await client.ConnectAsync(Cancelled);
         using IDisposable hold = client.HoldSession();
         using var release = new ManualResetEventSlim();
@@ -84,10 +86,15 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
         });
         await blocked.Task.WaitAsync(Cancelled);
 
-        // Nothing but the loss of the session may end this wait early; without heartbeats it would, a second before the timeout.
-        (bool lost, TimeSpan safeFor) = await Task.Run(() => (session.Lost.WaitHandle.WaitOne(session.Timeout), session.SafeFor));
-        Assert.False(lost);
-        Assert.True(safeFor > TimeSpan.Zero, $"No heartbeat has been answered: {safeFor}.");
+        // Without heartbeats the session would be lost before its timeout has passed.
+        TimeSpan safeFor = session.SafeFor;
+        for (int i = 0; i < 5; i++)
+        {
+            clock.Advance(session.Timeout / 5);
+            await Eventually.HoldsAsync(() => session.SafeFor == safeFor, Hang.Limit, static () => "no heartbeat was answered", Cancelled);
+        }
+
+        Assert.False(session.Lost.IsCancellationRequested);
         Assert.NotNull(await client.ExistsAsync("/", Cancelled));
         release.Set();
         await blocking;
@@ -104,7 +111,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
         await Task.WhenAll(paths.Select((path, seed) => Task.Run(async () =>
         {
             var random = new Random(seed);
-            for (int i = 0; i < 150; i++)
+            for (int i = 0; i < ProofScale.Of(50, 150, 150); i++)
             {
                 await client.CreateAsync(path, default, cancellationToken: Cancelled);
                 Task gone = client.WaitUntilDeletedAsync(path, Cancelled).AsTask();

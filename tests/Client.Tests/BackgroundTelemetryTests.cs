@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
@@ -96,7 +97,7 @@ public sealed class BackgroundTelemetryTests : IClassFixture<OurFixture>, IDispo
     {
         await using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         IMeterFactory factory = services.GetRequiredService<IMeterFactory>();
-        await using var client = new CoordinationClient(new() { ConnectionString = _server.ConnectionString }, new() { MeterFactory = factory });
+        await using var client = TestClient.From(new() { ConnectionString = _server.ConnectionString }, new() { MeterFactory = factory });
         IReadOnlyList<double>? buckets = null;
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>

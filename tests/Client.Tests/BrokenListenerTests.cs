@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
@@ -27,7 +28,7 @@ public sealed class BrokenListenerTests
         listener.SetMeasurementEventCallback<double>(static (_, _, _, _) => throw new InvalidOperationException("This listener is broken."));
         listener.Start();
         await using var server = new ScriptedServer();
-        await using var client = new CoordinationClient(new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = factory });
+        await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = factory });
         Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
         using (await server.AcceptSessionAsync(id: 77))
             await connecting;
@@ -62,7 +63,7 @@ public sealed class BrokenListenerTests
         };
         ActivitySource.AddActivityListener(listener);
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<Znode?> reading = client.TryGetAsync("/x", Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, new GetDataResponse([1], SomeStat));

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -7,17 +8,13 @@ public sealed class BrokenReadTests
 {
     private static readonly ZnodeStat Stat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    /// <summary>Nothing gives up by itself while the test waits.</summary>
-    private static CoordinationClient NewClient(ScriptedServer server) =>
-        CoordinationClient.Create(server.ConnectionString, static o => (o.OperationTimeout, o.SessionTimeout) = (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(10)));
-
     [Fact]
     public async Task A_view_is_suspended_at_once_though_it_was_being_read()
     {
         await using var server = new ScriptedServer();
-        using CoordinationClient client = NewClient(server);
+        using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
-        ScriptedServer.Peer first = await server.AcceptSessionAsync(timeout: 600_000);
+        ScriptedServer.Peer first = await server.AcceptSessionAsync();
         await first.ReplyAsync(await NextAsync(first, OpCode.GetData), new GetDataResponse([], Stat));
         await views.NextAsync();
 
@@ -30,9 +27,9 @@ public sealed class BrokenReadTests
     public async Task So_is_a_tree()
     {
         await using var server = new ScriptedServer();
-        using CoordinationClient client = NewClient(server);
+        using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/x", new() { MaxDepth = 0 }));
-        ScriptedServer.Peer first = await server.AcceptSessionAsync(timeout: 600_000);
+        ScriptedServer.Peer first = await server.AcceptSessionAsync();
         await first.ReplyAsync(await NextAsync(first, OpCode.AddWatch), ErrorCode.Ok);
         await first.ReplyAsync(await NextAsync(first, OpCode.GetData), new GetDataResponse([], Stat));
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Initialized);
@@ -47,9 +44,9 @@ public sealed class BrokenReadTests
     public async Task A_root_that_is_made_between_its_list_and_its_data_is_listed_again()
     {
         await using var server = new ScriptedServer();
-        using CoordinationClient client = NewClient(server);
+        using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/x", new() { MaxDepth = 1 }));
-        using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 600_000);
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync(await NextAsync(peer, OpCode.AddWatch), ErrorCode.Unimplemented);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.GetChildren2), ErrorCode.NoNode);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.GetData), new GetDataResponse([], Stat));
@@ -70,7 +67,7 @@ public sealed class BrokenReadTests
 
     private static async Task<int> NextAsync(ScriptedServer.Peer peer, OpCode expected)
     {
-        (RequestHeader header, _) = await peer.ReadRequestAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        (RequestHeader header, _) = await peer.ReadRequestAsync().WaitAsync(Hang.Limit);
         Assert.Equal(expected, header.Type);
         return header.Xid;
     }

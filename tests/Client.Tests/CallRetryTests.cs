@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 using Polly;
 using Polly.Retry;
 
@@ -45,7 +46,7 @@ public sealed class CallRetryTests
     }
 
     /// <summary>A pipeline that repeats whatever fails, twice.</summary>
-    private CoordinationClient ClientOf(ScriptedServer server) => new(
+    private CoordinationClient ClientOf(ScriptedServer server) => TestClient.From(
         new() { ConnectionString = server.ConnectionString },
         new()
         {

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Net;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
@@ -92,6 +93,6 @@ public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
         Assert.Equal(["NoNode"], _errors);
     }
 
-    private CoordinationClient NewClient(string connectionString) => new(
+    private CoordinationClient NewClient(string connectionString) => TestClient.From(
         new() { ConnectionString = connectionString }, new() { MeterFactory = _meters.GetRequiredService<IMeterFactory>() });
 }

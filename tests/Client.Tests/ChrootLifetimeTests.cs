@@ -1,4 +1,5 @@
 using Coordination.Server;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -10,10 +11,11 @@ public sealed class ChrootLifetimeTests
     [Fact]
     public async Task Idle_chroot_keeps_its_data()
     {
+        var clock = new ClientClock();
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(
-            new() { Configure = static options => options.ContainerCheckInterval = TimeSpan.FromMilliseconds(20) }, Cancellation);
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString + "/app");
-        await using CoordinationClient outside = CoordinationClient.Create(server.ConnectionString);
+            new() { TimeProvider = clock, Configure = static options => options.ContainerCheckInterval = TimeSpan.FromMilliseconds(20) }, Cancellation);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString + "/app");
+        await using CoordinationClient outside = TestClient.Create(server.ConnectionString);
         await client.CreateAsync("/a", cancellationToken: Cancellation);
         await client.SetAsync("/", "kept"u8.ToArray(), cancellationToken: Cancellation);
         await client.DeleteAsync("/a", cancellationToken: Cancellation);
@@ -21,7 +23,7 @@ public sealed class ChrootLifetimeTests
         // Two levels take two sweeps, so a whole sweep has run after the chroot became empty.
         await outside.CreateAsync("/container/a/b", default, new() { CreateParents = true }, Cancellation);
         await outside.DeleteAsync("/container/a/b", cancellationToken: Cancellation);
-        await outside.WaitUntilDeletedAsync("/container", Cancellation).AsTask().WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        await clock.AdvanceUntilAsync(outside.WaitUntilDeletedAsync("/container", Cancellation).AsTask(), TimeSpan.FromMilliseconds(20));
 
         Assert.Equal("kept", (await client.TryGetAsync("/", Cancellation))?.ReadText());
     }

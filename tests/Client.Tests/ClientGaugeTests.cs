@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
@@ -43,10 +44,10 @@ public sealed class ClientGaugeTests : IDisposable
     [Fact]
     public async Task State_time_left_and_watches_can_be_read_until_the_client_is_closed()
     {
-        var clock = new LeapingClock();
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
-        await using (var client = new CoordinationClient(
-            new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = Factory, Name = "audit", Clock = clock }))
+        await using (var client = TestClient.From(
+            new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = Factory, Name = "audit" }, clock))
         {
             Assert.Equal(["connecting"], StatesNow());
             Assert.DoesNotContain("coordination.client.session.remaining audit", _read.Keys);
@@ -57,10 +58,10 @@ public sealed class ClientGaugeTests : IDisposable
             using var views = new Recorder<ZnodeView>(client.Observe("/x"));
             await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, new GetDataResponse([], new ZnodeStat(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1)));
             await views.NextAsync();
-            clock.Leap(TimeSpan.FromSeconds(10));
+            clock.Advance(TimeSpan.FromSeconds(10));
 
             Assert.Equal(["connected"], StatesNow());
-            Assert.InRange(_read["coordination.client.session.remaining audit"], 1, 35);
+            Assert.Equal(35, _read["coordination.client.session.remaining audit"]);
             Assert.Equal(1, _read["coordination.client.watches audit"]);
         }
 
@@ -72,7 +73,7 @@ public sealed class ClientGaugeTests : IDisposable
     public async Task A_lost_answer_to_a_heartbeat_is_no_unknown_outcome()
     {
         await using var server = new ScriptedServer();
-        await using var client = new CoordinationClient(new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = Factory });
+        await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = Factory });
         Task<ZnodeStat> writing;
         using (client.HoldSession())
         {

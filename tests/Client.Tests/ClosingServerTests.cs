@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
-using System.Collections.Concurrent;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -13,8 +14,8 @@ public sealed class ClosingServerTests : IAsyncLifetime
     private const int Tries = 3;
     private const int TriesOfCreate = 10;
 
-    private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(30));
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly CancellationTokenSource _limit = new(Hang.Limit);
+    private readonly FakeLogger _log = new();
     private EmbeddedServer _server = null!;
     private FaultProxy _proxy = null!;
     private int _closed;
@@ -23,7 +24,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync(new() { Configure = static options => options.ExtendedTypes = true });
+        _server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(), Configure = static options => options.ExtendedTypes = true });
         _proxy = FaultProxy.Start(_server.ConnectionString);
     }
 
@@ -47,11 +48,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
         await client.CreateAsync("/other/b", default, new() { CreateParents = true }, Cancellation);
 
         Assert.Equal(Tries, _closed);
-        await Eventually.HoldsAsync(
-            () => _log.Any(static line => line.Contains("does not support CreateContainer", StringComparison.Ordinal)),
-            TimeSpan.FromSeconds(15),
-            () => string.Join('\n', _log),
-            Cancellation);
+        await _log.WaitForAsync("does not support CreateContainer");
     }
 
     [Fact]
@@ -93,7 +90,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     public async Task Watches_survive_a_reconnect_without_being_restored(OpCode unknown)
     {
         await using CoordinationClient client = Connect(unknown);
-        await using CoordinationClient writer = CoordinationClient.Create(_server.ConnectionString);
+        await using CoordinationClient writer = TestClient.Create(_server.ConnectionString);
         IObservable<object> stream = unknown == OpCode.SetWatches ? client.Observe("/a") : client.ObserveTree("/a");
         using var seen = new Recorder<object>(stream);
         await seen.NextAsync();
@@ -181,8 +178,8 @@ public sealed class ClosingServerTests : IAsyncLifetime
 
     private CoordinationClient Connect(OpCode unknown, string chroot = "", bool endsSession = false)
     {
-        var client = new CoordinationClient(
-            new() { ConnectionString = _proxy.ConnectionString + chroot }, new() { Logger = new LineLogger(_log.Enqueue) });
+        var client = TestClient.From(
+            new() { ConnectionString = _proxy.ConnectionString + chroot }, new() { Logger = _log });
         int closing = 0;
         _proxy.Filter = frame =>
         {

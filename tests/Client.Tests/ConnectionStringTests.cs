@@ -1,4 +1,6 @@
 using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -88,10 +90,10 @@ public sealed class ConnectionStringTests
     [Fact]
     public async Task Unusual_chroot_can_be_allowed_and_keeps_its_path()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
-        await using CoordinationClient outside = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
+        await using CoordinationClient outside = TestClient.Create(server.ConnectionString);
         await using CoordinationClient client =
-            CoordinationClient.Create(server.ConnectionString + "/app,b:2181/app", static options => options.AllowUnusualChroot = true);
+            TestClient.Create(server.ConnectionString + "/app,b:2181/app", static options => options.AllowUnusualChroot = true);
 
         await client.CreateAsync("/x", cancellationToken: Cancellation);
 

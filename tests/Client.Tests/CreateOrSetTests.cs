@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -59,9 +60,10 @@ public sealed partial class CreateOrSetTests(OurFixture server) : IClassFixture<
     [Fact]
     public async Task Persistent_parents_outlive_their_children_and_containers_do_not()
     {
+        var clock = new ClientClock();
         await using EmbeddedServer reaping = await EmbeddedServer.StartAsync(
-            new() { Configure = static options => options.ContainerCheckInterval = TimeSpan.FromMilliseconds(20) }, Cancellation);
-        await using CoordinationClient client = CoordinationClient.Create(reaping.ConnectionString);
+            new() { TimeProvider = clock, Configure = static options => options.ContainerCheckInterval = TimeSpan.FromMilliseconds(20) }, Cancellation);
+        await using CoordinationClient client = TestClient.Create(reaping.ConnectionString);
         await client.CreateOrSetAsync("/value/a/b", "x", Cancellation);
         await client.CreateAsync("/plain/a/b", default, new() { PersistentParents = true }, Cancellation);
         Znode guarded = await client.CreateAsync(
@@ -70,7 +72,7 @@ public sealed partial class CreateOrSetTests(OurFixture server) : IClassFixture<
 
         foreach (ZnodePath leaf in new ZnodePath[] { "/value/a/b", "/plain/a/b", guarded.Path, "/container/a/b" })
             await client.DeleteAsync(leaf, cancellationToken: Cancellation);
-        await client.WaitUntilDeletedAsync("/container", Cancellation).AsTask().WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        await clock.AdvanceUntilAsync(client.WaitUntilDeletedAsync("/container", Cancellation).AsTask(), TimeSpan.FromMilliseconds(20));
 
         Assert.All(await client.GetManyAsync(["/value/a", "/plain/a", "/protected/a"], Cancellation), Assert.NotNull);
     }

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -12,7 +13,7 @@ public sealed class DeletionWaitTests
     public async Task An_event_from_before_the_first_look_does_not_end_the_wait()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task waiting = client.WaitUntilDeletedAsync("/gate", Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         (RequestHeader look, _) = await peer.ReadRequestAsync();
@@ -26,6 +27,6 @@ public sealed class DeletionWaitTests
         Assert.Equal(OpCode.GetData, look.Type);
         Assert.False(waiting.IsCompleted);
         await peer.ReplyAsync(look.Xid, ErrorCode.NoNode);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        await waiting.WaitAsync(Hang.Limit, Cancellation);
     }
 }

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -19,7 +21,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     {
         var services = new ServiceCollection();
         services.AddCoordination(server.ConnectionString);
-        services.AddCoordination(options => options.SessionTimeout = TimeSpan.FromSeconds(7));
+        services.AddCoordination(options => options.SessionTimeout = TimeSpan.FromSeconds(7)).UseTestClock();
         await using ServiceProvider provider = services.BuildServiceProvider();
 
         var client = provider.GetRequiredService<ICoordinationClient>();
@@ -95,7 +97,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
         var endpoint = new Endpoint(server.ConnectionString);
         var services = new ServiceCollection();
         services.AddKeyedSingleton<ICoordinationEndpoint>("own", endpoint);
-        services.AddKeyedCoordination("own");
+        services.AddKeyedCoordination("own").UseTestClock();
         await using ServiceProvider provider = services.BuildServiceProvider();
         var client = provider.GetRequiredKeyedService<ICoordinationClient>("own");
 
@@ -115,7 +117,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
         {
             options.ConnectionString = server.ConnectionString;
             options.WaitForConnectionAtStart = true;
-        }).AddHealthCheck().ConfigureRetry(static _ => { }).ConfigureCallRetry(static _ => { });
+        }).UseTestClock().AddHealthCheck().ConfigureRetry(static _ => { }).ConfigureCallRetry(static _ => { });
         using IHost host = builder.Build();
 
         await host.StartAsync(Cancellation);
@@ -133,8 +135,8 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     {
         var services = new ServiceCollection();
         services.AddLogging();
-        services.AddCoordination(server.ConnectionString).AddHealthCheck().AddHealthCheck();
-        services.AddKeyedCoordination("audit", options => options.ConnectionString = server.ConnectionString).AddHealthCheck();
+        services.AddCoordination(server.ConnectionString).UseTestClock().AddHealthCheck().AddHealthCheck();
+        services.AddKeyedCoordination("audit", options => options.ConnectionString = server.ConnectionString).UseTestClock().AddHealthCheck();
         await using ServiceProvider provider = services.BuildServiceProvider();
 
         HealthReport report = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
@@ -155,8 +157,8 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
             ["Coordination:audit:DisableHealthChecks"] = "true",
             ["Coordination:audit:DisableTracing"] = "true",
         });
-        builder.AddCoordinationClient("zk");
-        builder.AddKeyedCoordinationClient("audit", static settings => settings.DisableMetrics = true);
+        builder.AddCoordinationClient("zk").UseTestClock();
+        builder.AddKeyedCoordinationClient("audit", static settings => settings.DisableMetrics = true).UseTestClock();
         using IHost host = builder.Build();
         var spans = new ConcurrentQueue<string>();
         using ActivityListener listener = new()
@@ -178,6 +180,20 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
         Assert.Contains("coordination.exists /traced", spans);
         Assert.DoesNotContain("coordination.exists /silent", spans);
         Assert.Throws<InvalidOperationException>(() => Host.CreateApplicationBuilder().AddCoordinationClient("missing"));
+    }
+
+    [Fact]
+    public async Task A_clock_in_the_container_does_not_stop_the_clients_timeouts()
+    {
+        await using var silent = new ScriptedServer();
+        var services = new ServiceCollection();
+        services.AddSingleton<TimeProvider>(new FakeTimeProvider());
+        services.AddCoordination(options => (options.ConnectionString, options.ConnectTimeout) = (silent.ConnectionString, ClientInternals.Instant));
+        await using ServiceProvider provider = services.BuildServiceProvider();
+
+        Task connecting = provider.GetRequiredService<ICoordinationClient>().ConnectAsync(Cancellation).AsTask();
+
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => connecting.WaitAsync(Hang.Limit, Cancellation));
     }
 
     private sealed class Endpoint(string connectionString) : ICoordinationEndpoint

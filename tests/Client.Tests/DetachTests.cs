@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -11,7 +12,7 @@ public sealed class DetachTests
     public async Task Who_holds_the_session_at_the_last_moment_keeps_it()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using ScriptedServer.Peer peer = await ConnectAsync(client, server);
         using BusySession busy = await BusySession.OfAsync(client);
 
@@ -19,7 +20,7 @@ public sealed class DetachTests
         using IDisposable hold = client.HoldSession();
         busy.GoOn();
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => detaching.WaitAsync(TimeSpan.FromSeconds(30), Cancellation));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => detaching.WaitAsync(Hang.Limit, Cancellation));
         Task<ZnodeStat?> reading = client.ExistsAsync("/x", Cancellation).AsTask();
         RequestHeader header;
         while ((header = (await peer.ReadRequestAsync()).Header).Type != OpCode.Exists)
@@ -32,7 +33,7 @@ public sealed class DetachTests
     public async Task What_is_asked_for_behind_the_end_is_not_sent()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using ScriptedServer.Peer peer = await ConnectAsync(client, server);
         using BusySession busy = await BusySession.OfAsync(client);
 
@@ -67,7 +68,7 @@ public sealed class DetachTests
             busy.Loop.Post(() =>
             {
                 began.SetResult();
-                busy._goOn.Wait(TimeSpan.FromSeconds(30));
+                busy._goOn.Wait(Hang.Limit);
             });
             await began.Task;
             return busy;

@@ -1,13 +1,12 @@
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>Thousands of calls in flight while the connection goes, and the client with it: every call ends.</summary>
 public sealed class DisposeRaceTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
-
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
@@ -15,9 +14,9 @@ public sealed class DisposeRaceTests
     public async Task Every_call_ends_when_the_client_is_disposed_in_the_middle_of_a_break(int milliseconds)
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: cancellation);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, cancellation);
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        CoordinationClient client = CoordinationClient.Create(proxy.ConnectionString);
+        CoordinationClient client = TestClient.Create(proxy.ConnectionString);
         await client.ConnectAsync(cancellation);
         await client.CreateAsync("/x", cancellationToken: cancellation);
         SessionInfo session = client.Session;
@@ -25,7 +24,7 @@ public sealed class DisposeRaceTests
         Task hold = client.WaitUntilDeletedAsync("/x", CancellationToken.None).AsTask();
         using var some = new CancellationTokenSource();
 
-        Task[] calls = [.. Enumerable.Range(0, 10_000).Select(number => (number % 4) switch
+        Task[] calls = [.. Enumerable.Range(0, ProofScale.Of(4_000, 10_000, 10_000)).Select(number => (number % 4) switch
         {
             0 => client.SetAsync("/x", new byte[10], cancellationToken: CancellationToken.None).AsTask(),
             1 => client.GetChildrenAsync("/", CancellationToken.None).AsTask(),
@@ -38,8 +37,8 @@ public sealed class DisposeRaceTests
         Task cancelling = some.CancelAsync();
         Task[] disposing = [.. Enumerable.Range(0, 3).Select(_ => Task.Run(async () => await client.DisposeAsync(), cancellation))];
 
-        await Task.WhenAll([.. disposing, cancelling]).WaitAsync(Limit, cancellation);
-        await Task.WhenAll(calls.Append(hold)).ContinueWith(static _ => { }, TaskScheduler.Default).WaitAsync(Limit, cancellation);
+        await Task.WhenAll([.. disposing, cancelling]).WaitAsync(Hang.Limit, cancellation);
+        await Task.WhenAll(calls.Append(hold)).ContinueWith(static _ => { }, TaskScheduler.Default).WaitAsync(Hang.Limit, cancellation);
         Assert.All(calls.Append(hold), static call => Assert.True(
             call.IsCompletedSuccessfully || call.IsCanceled || call.Exception!.InnerException is ObjectDisposedException or CoordinationException,
             $"{call.Exception}"));

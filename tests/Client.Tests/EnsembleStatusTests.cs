@@ -5,23 +5,24 @@ using System.Text;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>The client asks every server for its status.</summary>
 public sealed class EnsembleStatusTests : TlsClientSetup
 {
-    private static readonly EnsembleStatusOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1), IncludeMetrics = true };
+    private static readonly EnsembleStatusOptions WithMetrics = new() { IncludeMetrics = true };
     private static readonly EnsembleStatusOptions Hasty = new() { Timeout = TimeSpan.FromMilliseconds(50) };
 
     [Fact]
     public async Task A_standalone_server_reports_its_status_and_a_stopped_one_the_reason()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         string stopped = $"127.0.0.1:{LoopbackPort.Free()}";
-        await using CoordinationClient client = CoordinationClient.Create($"{server.ConnectionString},{stopped}/shop");
+        await using CoordinationClient client = TestClient.Create($"{server.ConnectionString},{stopped}/shop");
 
-        EnsembleStatus status = await client.GetEnsembleStatusAsync(Patient, Cancellation);
+        EnsembleStatus status = await client.GetEnsembleStatusAsync(WithMetrics, Cancellation);
 
         EnsembleServer running = Assert.Single(status.Servers, static one => one.Role == ServerRole.Standalone);
         Assert.True(status.HasQuorum);
@@ -36,7 +37,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { SyncLimit = 300 }, Cancellation);
-        await using CoordinationClient client = CoordinationClient.Create(ensemble.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(ensemble.ConnectionString);
 
         EnsembleStatus status = await WaitAsync(client, static status => status.Servers.All(static server => server.Lag == 0));
         Assert.Equal([1, 2, 3], status.Servers.Select(static server => server.Id));
@@ -55,6 +56,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(
             new()
             {
+                TimeProvider = new FakeTimeProvider(),
                 Configure = options =>
                 {
                     options.Tls.Port = 0;
@@ -66,11 +68,14 @@ public sealed class EnsembleStatusTests : TlsClientSetup
             Cancellation);
         WriteClient("client.pem");
         string address = $"127.0.0.1:{server.SecurePort}";
-        await using CoordinationClient secure = CoordinationClient.Create(address, options => Enable(options, "client.pem"));
-        await using CoordinationClient plain = CoordinationClient.Create(address);
+        await using CoordinationClient secure = TestClient.Create(address, options => Enable(options, "client.pem"));
+        var clock = new ClientClock();
+        await using CoordinationClient plain = TestClient.Create(address, clock: clock);
 
-        EnsembleServer answer = Assert.Single((await secure.GetEnsembleStatusAsync(Patient, Cancellation)).Servers);
-        EnsembleServer refusal = Assert.Single((await plain.GetEnsembleStatusAsync(Hasty, Cancellation)).Servers);
+        EnsembleServer answer = Assert.Single((await secure.GetEnsembleStatusAsync(WithMetrics, Cancellation)).Servers);
+        Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
+        await clock.ElapseAsync(Hasty.Timeout);
+        EnsembleServer refusal = Assert.Single((await asking).Servers);
 
         Assert.Equal(ServerRole.Standalone, answer.Role);
         Assert.Equal(new DateTimeOffset(certificate.NotAfter), answer.CertificateExpiry);
@@ -84,9 +89,12 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await using CoordinationClient client = CoordinationClient.Create(listener.LocalEndpoint.ToString()!);
+        var clock = new ClientClock();
+        await using CoordinationClient client = TestClient.Create(listener.LocalEndpoint.ToString()!, clock: clock);
 
-        EnsembleStatus status = await client.GetEnsembleStatusAsync(Hasty, Cancellation);
+        Task<EnsembleStatus> asking = client.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
+        await clock.ElapseAsync(Hasty.Timeout);
+        EnsembleStatus status = await asking;
 
         Assert.False(status.HasQuorum);
         Assert.StartsWith("No answer within 50 ms.", Assert.Single(status.Servers).Problem, StringComparison.Ordinal);
@@ -134,8 +142,8 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     {
         EnsembleStatus status = new();
         await Eventually.HoldsAsync(
-            async () => condition(status = await client.GetEnsembleStatusAsync(Patient, Cancellation)),
-            TimeSpan.FromMinutes(1), () => string.Join('\n', status.Servers), Cancellation);
+            async () => condition(status = await client.GetEnsembleStatusAsync(WithMetrics, Cancellation)),
+            Hang.Limit, () => string.Join('\n', status.Servers), Cancellation);
         return status;
     }
 }

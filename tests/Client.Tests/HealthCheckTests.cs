@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Client.Tests;
@@ -9,15 +10,18 @@ public sealed class HealthCheckTests
     [Fact]
     public async Task A_connection_behind_which_no_quorum_answers_is_not_healthy()
     {
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero, clock);
         Task<SessionInfo> connecting = client.ConnectAsync().AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
         await connecting;
-        var check = new CoordinationHealthCheck(client, TimeSpan.FromMilliseconds(100));
+        var check = new CoordinationHealthCheck(client);
         HealthCheckContext context = ContextOf(check);
 
-        HealthCheckResult health = await check.CheckHealthAsync(context, TestContext.Current.CancellationToken);
+        Task<HealthCheckResult> checking = check.CheckHealthAsync(context, TestContext.Current.CancellationToken);
+        await clock.ElapseAsync(TimeSpan.FromSeconds(2));
+        HealthCheckResult health = await checking;
 
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains("no quorum", health.Description, StringComparison.Ordinal);
@@ -32,12 +36,12 @@ public sealed class HealthCheckTests
     public async Task A_refusal_is_not_taken_for_the_answer_of_a_quorum(ErrorCode refusal)
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(
+        await using CoordinationClient client = TestClient.Create(
             server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero);
         Task<SessionInfo> connecting = client.ConnectAsync().AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
         await connecting;
-        var check = new CoordinationHealthCheck(client, TimeSpan.FromSeconds(30));
+        var check = new CoordinationHealthCheck(client);
 
         Task<HealthCheckResult> checking = check.CheckHealthAsync(ContextOf(check), TestContext.Current.CancellationToken);
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, refusal);
@@ -51,11 +55,11 @@ public sealed class HealthCheckTests
     public async Task A_short_reconnect_is_not_blamed_on_the_quorum()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero);
         Task<SessionInfo> connecting = client.ConnectAsync().AsTask();
         ScriptedServer.Peer first = await server.AcceptSessionAsync(timeout: 60_000);
         await connecting;
-        var check = new CoordinationHealthCheck(client, TimeSpan.FromSeconds(30));
+        var check = new CoordinationHealthCheck(client);
         HealthCheckContext context = ContextOf(check);
 
         Task<HealthCheckResult> checking = check.CheckHealthAsync(context, TestContext.Current.CancellationToken);
@@ -72,9 +76,9 @@ public sealed class HealthCheckTests
     public async Task A_quorum_is_asked_only_when_nothing_else_has_told_of_it_lately_and_once_for_all_checks()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
-        var clock = new LeapingClock();
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
-        await using var client = new CoordinationClient(new() { ConnectionString = server.ConnectionString }, new() { Clock = clock });
+        await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: clock);
         Task<SessionInfo> connecting = client.ConnectAsync(stop).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
         await connecting;
@@ -83,7 +87,7 @@ public sealed class HealthCheckTests
         Assert.Equal([HealthStatus.Healthy], await CheckAsync(client, times: 1));
         await NothingWasAskedAsync(peer, client);
 
-        clock.Leap(TimeSpan.FromSeconds(21));
+        clock.Advance(TimeSpan.FromSeconds(21));
         Task<HealthStatus[]> checking = CheckAsync(client, times: 5);
         await AnswerAsync(peer);
         Assert.All(await checking, static status => Assert.Equal(HealthStatus.Healthy, status));
@@ -97,7 +101,7 @@ public sealed class HealthCheckTests
     private static Task<HealthStatus[]> CheckAsync(CoordinationClient client, int times) =>
         Task.WhenAll(Enumerable.Range(0, times).Select(async _ =>
         {
-            var check = new CoordinationHealthCheck(client, TimeSpan.FromSeconds(30));
+            var check = new CoordinationHealthCheck(client);
             return (await check.CheckHealthAsync(ContextOf(check), TestContext.Current.CancellationToken)).Status;
         }));
 

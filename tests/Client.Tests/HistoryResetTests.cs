@@ -2,27 +2,36 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>A server comes back with less than a client has seen: from an old backup, or from an empty disk.</summary>
 public sealed class HistoryResetTests
 {
+    private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ClientClock _clock = new();
+    private readonly FakeTimeProvider _serverClock = new();
+
     [Fact]
     public async Task The_application_hears_that_the_servers_data_was_replaced()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: stop);
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(3));
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = _serverClock }, stop);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);
         for (int i = 0; i < 20; i++)
             await client.CreateAsync($"/{i}", cancellationToken: stop);
         Assert.False(client.Session.HistoryWasReset);
         Task<SessionChange> reset = client.SessionChanges.FirstAsync(static change => change.Session.HistoryWasReset).ToTask(stop);
 
         await ReplaceDataAsync(server);
-        SessionChange change = await reset.WaitAsync(TimeSpan.FromSeconds(30), stop);
+        await client.WaitForProblemAsync("older than");
+        _clock.Advance(SessionTimeout);
+        SessionChange change = await reset.WaitAsync(Hang.Limit, stop);
 
         Assert.Equal(SessionState.Connected, change.State);
         Assert.Equal(client.Session.Id, change.Session.Id);
@@ -38,15 +47,16 @@ public sealed class HistoryResetTests
     public async Task While_the_server_refuses_the_exception_says_why_that_may_be()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: stop);
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromSeconds(2));
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = _serverClock }, stop);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.OperationTimeout = ClientInternals.Instant, _clock);
         await client.ConnectAsync(stop);
         for (int i = 0; i < 20; i++)
             await client.CreateAsync($"/{i}", cancellationToken: stop);
 
         await ReplaceDataAsync(server);
-        ConnectionUnavailableException refused =
-            await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await client.CreateAsync("/new", cancellationToken: stop));
+        await client.WaitForProblemAsync("older than");
+        Task creating = client.CreateAsync("/new", cancellationToken: stop).AsTask();
+        var refused = await Assert.ThrowsAsync<ConnectionUnavailableException>(() => _clock.AdvanceUntilAsync(creating, ClientInternals.Instant));
 
         Assert.Contains("older than this client's last seen zxid (0x", refused.Message, StringComparison.Ordinal);
     }
@@ -135,12 +145,12 @@ public sealed class HistoryResetTests
         await using CoordinationClient client = NewClient(server);
         Task<bool> deleting = await BeginDeleteAsync(server, client);
 
-        ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server).WaitAsync(TimeSpan.FromSeconds(30), stop);
+        using ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server).WaitAsync(Hang.Limit, stop);
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 78, new byte[16], false));
         await ShowAsync(replaced, StatOf(8));
 
         // Otherwise it would wait for the answer to its delete.
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => deleting.WaitAsync(TimeSpan.FromSeconds(20), stop));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => deleting.WaitAsync(Hang.Limit, stop));
     }
 
     /// <summary>The servers' own minimum has made the session longer than the refusals last, and the backup has it.</summary>
@@ -152,14 +162,14 @@ public sealed class HistoryResetTests
         await using CoordinationClient client = NewClient(server);
         Task<bool> deleting = await BeginDeleteAsync(server, client);
 
-        ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server, session: 77).WaitAsync(TimeSpan.FromSeconds(30), stop);
+        using ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server, session: 77).WaitAsync(Hang.Limit, stop);
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 77, new byte[16], false));
         await ShowAsync(replaced, StatOf(8) with { EphemeralOwner = 77 });
         (RequestHeader delete, _) = await replaced.ReadRequestAsync();
         await replaced.ReplyAsync(delete.Xid, ErrorCode.Ok, zxid: 10);
 
         Assert.Equal(OpCode.Delete, delete.Type);
-        Assert.True(await deleting.WaitAsync(TimeSpan.FromSeconds(20), stop));
+        Assert.True(await deleting.WaitAsync(Hang.Limit, stop));
         Assert.True(client.Session.HistoryWasReset);
     }
 
@@ -171,9 +181,9 @@ public sealed class HistoryResetTests
         await using var server = new ScriptedServer();
         await using CoordinationClient client = NewClient(server);
         Task<bool> deleting = await BeginDeleteAsync(server, client, ErrorCode.NotReadOnly);
-        await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(TimeSpan.FromSeconds(20), stop));
+        await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, stop));
 
-        ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server, session: 77).WaitAsync(TimeSpan.FromSeconds(30), stop);
+        using ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server, session: 77).WaitAsync(Hang.Limit, stop);
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 77, new byte[16], false));
         await ShowAsync(replaced, StatOf(8) with { EphemeralOwner = 77 });
 
@@ -184,8 +194,8 @@ public sealed class HistoryResetTests
 
     private static Znode Made(long ctime) => new("/x", default, StatOf(5) with { Ctime = ctime });
 
-    private static CoordinationClient NewClient(ScriptedServer server) =>
-        CoordinationClient.Create(server.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(1));
+    private CoordinationClient NewClient(ScriptedServer server) =>
+        TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);
 
     /// <summary>Lets a client see a znode and delete it; the connection breaks before the answer, or behind a refusal.</summary>
     private static async Task<Task<bool>> BeginDeleteAsync(ScriptedServer server, CoordinationClient client, ErrorCode? refusal = null)
@@ -218,14 +228,18 @@ public sealed class HistoryResetTests
     }
 
     /// <summary>What a server does that does not know what the client has seen, and of sessions the given one at most.</summary>
-    private static async Task<ScriptedServer.Peer> RefuseUntilBegunAnewAsync(ScriptedServer server, long session = 0)
+    private async Task<ScriptedServer.Peer> RefuseUntilBegunAnewAsync(ScriptedServer server, long session = 0)
     {
-        while (true)
+        for (int connection = 1; ; connection++)
         {
             ScriptedServer.Peer next = await server.AcceptAsync();
             ConnectRequest handshake = ScriptedServer.Peer.Parse<ConnectRequest>(await next.ReadFrameAsync());
             if (handshake.LastZxidSeen == 0 && handshake.SessionId == session)
                 return next;
+
+            // The client has seen the first refusal, from which it counts a session timeout.
+            if (connection == 2)
+                _clock.Advance(SessionTimeout);
             if (handshake.LastZxidSeen == 0)
                 await next.WriteAsync(new ConnectResponse(0, 0, 0, new byte[16], false));
             else
@@ -233,10 +247,13 @@ public sealed class HistoryResetTests
         }
     }
 
-    private static async Task ReplaceDataAsync(EmbeddedServer server)
+    private async Task ReplaceDataAsync(EmbeddedServer server)
     {
         await server.KillAsync();
         Directory.Delete(server.DataDirectory, recursive: true);
+
+        // Session IDs come from the clock.
+        _serverClock.Advance(TimeSpan.FromSeconds(1));
         await server.RestartAsync(TestContext.Current.CancellationToken);
     }
 }

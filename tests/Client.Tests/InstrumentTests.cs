@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Coordination.Recipes;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
@@ -14,7 +15,7 @@ public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixtur
     [Fact]
     public async Task Names_and_units_are_those_of_the_documentation()
     {
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         _ = client.CreateLock("/lock");
         var found = new ConcurrentDictionary<string, string?>();
         using MeterListener listener = new();
@@ -46,7 +47,7 @@ public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixtur
         {
             options.ConnectionString = server.ConnectionString;
             options.DisableMetrics = options.DisableTracing = silent;
-        }).AddLocks();
+        }).UseTestClock().AddLocks();
         await using ServiceProvider provider = services.BuildServiceProvider();
         var factory = provider.GetRequiredService<IMeterFactory>();
         var heard = new ConcurrentQueue<string>();

@@ -1,6 +1,7 @@
-using System.Collections.Concurrent;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -12,25 +13,33 @@ public sealed class LoggerTests
     [Fact]
     public async Task A_logger_that_blocks_does_not_delay_the_loss_of_the_session()
     {
+        var clock = new ClientClock();
         using var unblock = new ManualResetEventSlim();
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = New(server, new LineLogger(_ => unblock.Wait(TimeSpan.FromSeconds(60))));
-        using IDisposable hold = client.HoldSession();
-        Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
-        using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 2_000);
-        SessionInfo session = await connecting.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        await using CoordinationClient client = New(server, new FakeLogger(_ => unblock.Wait(Cancellation)), clock);
+        try
+        {
+            using IDisposable hold = client.HoldSession();
+            Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
+            using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 2_000);
+            SessionInfo session = await connecting.WaitAsync(Hang.Limit, Cancellation);
 
-        var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);
-        await lost.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
-        unblock.Set();
+            var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);
+            clock.Advance(session.Timeout);
+            await lost.Task.WaitAsync(Hang.Limit, Cancellation);
+        }
+        finally
+        {
+            unblock.Set();
+        }
     }
 
     [Fact]
     public async Task A_logger_that_throws_ends_neither_the_session_nor_the_process()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = New(server, new LineLogger(static _ => throw new InvalidOperationException("This logger is broken.")));
+        await using CoordinationClient client = New(server, new FakeLogger(static _ => throw new InvalidOperationException("This logger is broken.")));
         Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
         ScriptedServer.Peer first = await server.AcceptSessionAsync();
         SessionInfo session = await connecting;
@@ -44,9 +53,9 @@ public sealed class LoggerTests
     [Fact]
     public async Task Lines_keep_their_order_and_are_written_when_the_client_is_disposed()
     {
-        var lines = new ConcurrentQueue<string>();
+        var logger = new FakeLogger();
         await using var server = new ScriptedServer();
-        await using (CoordinationClient client = New(server, new LineLogger(lines.Enqueue)))
+        await using (CoordinationClient client = New(server, logger))
         {
             Task reading = client.ExistsAsync("/x", Cancellation).AsTask();
             (await server.AcceptSessionAsync()).Dispose();
@@ -57,12 +66,12 @@ public sealed class LoggerTests
         }
 
         Assert.Collection(
-            lines.Take(3),
+            logger.Collector.GetSnapshot().Select(static record => record.Message).Take(3),
             static line => Assert.Contains("new session", line, StringComparison.Ordinal),
             static line => Assert.Contains("Lost the connection", line, StringComparison.Ordinal),
             static line => Assert.Contains("resumed session", line, StringComparison.Ordinal));
     }
 
-    private static CoordinationClient New(ScriptedServer server, ILogger logger) =>
-        new(new() { ConnectionString = server.ConnectionString }, new() { Logger = logger });
+    private static CoordinationClient New(ScriptedServer server, ILogger logger, ClientClock? clock = null) =>
+        TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { Logger = logger }, clock);
 }

@@ -1,12 +1,12 @@
 using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>Exception and log messages name the real cause and the remedy.</summary>
 public sealed class MessageTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -15,12 +15,12 @@ public sealed class MessageTests
     public async Task Create_without_a_parent_names_the_parent_and_CreateParents(bool surviveLostReply)
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task creating = client.CreateAsync("/a/b/c", default, new() { SurviveLostReply = surviveLostReply }, Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.NoNode);
 
-        ZnodeNotFoundException error = await Assert.ThrowsAsync<ZnodeNotFoundException>(() => creating.WaitAsync(Timeout, Cancellation));
+        ZnodeNotFoundException error = await Assert.ThrowsAsync<ZnodeNotFoundException>(() => creating.WaitAsync(Hang.Limit, Cancellation));
 
         Assert.Contains("its parent /a/b does not exist", error.Message, StringComparison.Ordinal);
         Assert.Contains("CreateOptions.CreateParents", error.Message, StringComparison.Ordinal);
@@ -32,7 +32,7 @@ public sealed class MessageTests
     {
         const int Rounds = 16;
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task creating = client.CreateAsync("/a/b/c", default, new() { CreateParents = true }, Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         for (int request = 0; request < (2 * Rounds) - 1; request++)
@@ -41,7 +41,7 @@ public sealed class MessageTests
             await peer.ReplyAsync(header.Xid, header.Type == OpCode.CreateContainer ? ErrorCode.NodeExists : ErrorCode.NoNode);
         }
 
-        ZnodeNotFoundException error = await Assert.ThrowsAsync<ZnodeNotFoundException>(() => creating.WaitAsync(Timeout, Cancellation));
+        ZnodeNotFoundException error = await Assert.ThrowsAsync<ZnodeNotFoundException>(() => creating.WaitAsync(Hang.Limit, Cancellation));
 
         Assert.Contains("its parent /a/b was deleted", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("CreateParents", error.Message, StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class MessageTests
     public async Task Transaction_names_CreateParents_as_unsupported_and_gives_the_alternative()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
 
         ArgumentException error =
             Assert.Throws<ArgumentException>(() => client.BeginTransaction().Create("/a/b/c", default, new() { CreateParents = true }));
@@ -63,14 +63,20 @@ public sealed class MessageTests
     [Fact]
     public async Task Log_says_that_the_client_retries_when_no_server_is_reachable()
     {
-        var logged = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var logger = new FakeLogger();
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
-        await using var client = new CoordinationClient(
+        await using var client = TestClient.From(
             new() { ConnectionString = server.ConnectionString, ConnectTimeout = TimeSpan.FromMilliseconds(50) },
-            new() { Logger = new LineLogger(line => logged.TrySetResult(line)) });
+            new() { Logger = logger },
+            clock);
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await client.ConnectAsync(Cancellation));
-        string line = await logged.Task.WaitAsync(Timeout, Cancellation);
+        Task connecting = client.ConnectAsync(Cancellation).AsTask();
+        await (await server.AcceptAsync()).ReadFrameAsync();
+        await clock.ElapseAsync(TimeSpan.FromMilliseconds(50));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => connecting);
+
+        string line = await logger.WaitForAsync("Cannot connect");
 
         Assert.StartsWith($"Cannot connect to any server. Tried {server.ConnectionString}: ", line, StringComparison.Ordinal);
         Assert.EndsWith(". Retrying", line, StringComparison.Ordinal);
@@ -79,12 +85,14 @@ public sealed class MessageTests
     [Fact]
     public async Task Connect_timeout_is_reported_with_its_unit_and_option()
     {
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
         await using CoordinationClient client =
-            CoordinationClient.Create(server.ConnectionString, static options => options.ConnectTimeout = TimeSpan.FromMilliseconds(50));
+            TestClient.Create(server.ConnectionString, static options => options.ConnectTimeout = TimeSpan.FromMilliseconds(50), clock);
 
-        ConnectionUnavailableException error =
-            await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await client.ConnectAsync(Cancellation));
+        Task connecting = client.ConnectAsync(Cancellation).AsTask();
+        await clock.ElapseAsync(TimeSpan.FromMilliseconds(50));
+        ConnectionUnavailableException error = await Assert.ThrowsAsync<ConnectionUnavailableException>(() => connecting);
 
         Assert.Contains("within 50 ms (ConnectTimeout)", error.Message, StringComparison.Ordinal);
     }

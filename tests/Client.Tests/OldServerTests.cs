@@ -1,4 +1,6 @@
 using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -15,7 +17,7 @@ public sealed class OldServerTests
     public async Task Whoever_creates_hears_which_version_it_takes_though_an_older_request_is_not_answered_yet()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<ZnodeStat?> looking = client.ExistsAsync("/x", Cancellation).AsTask();
         ScriptedServer.Peer old = await server.AcceptSessionAsync();
         await old.ReadRequestAsync();
@@ -36,16 +38,9 @@ public sealed class OldServerTests
     [Fact]
     public async Task The_log_names_a_server_that_refuses_what_nobody_waits_for()
     {
-        var named = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var logger = new FakeLogger();
         await using var server = new ScriptedServer();
-        await using var client = new CoordinationClient(new() { ConnectionString = server.ConnectionString }, new()
-        {
-            Logger = new LineLogger(line =>
-            {
-                if (line.Contains("Upgrade it to ZooKeeper 3.5", StringComparison.Ordinal))
-                    named.TrySetResult(line);
-            }),
-        });
+        await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { Logger = logger });
         Task connecting = client.ConnectAsync(Cancellation).AsTask();
         using ScriptedServer.Peer old = await server.AcceptSessionAsync();
         await connecting;
@@ -58,7 +53,7 @@ public sealed class OldServerTests
         await old.ReplyAsync(removal.Xid, ErrorCode.Unimplemented, zxid: -1);
 
         Assert.Equal(OpCode.RemoveWatches, removal.Type);
-        Assert.Contains(server.ConnectionString, await named.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancellation), StringComparison.Ordinal);
+        Assert.Contains(server.ConnectionString, await logger.WaitForAsync("Upgrade it to ZooKeeper 3.5"), StringComparison.Ordinal);
     }
 
     /// <summary>Newer servers refuse them too, unless they are told to take them.</summary>
@@ -68,7 +63,7 @@ public sealed class OldServerTests
     public async Task A_refused_time_to_live_is_not_blamed_on_the_age_alone(bool survivesLostReply)
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         CreateOptions options = new() { TimeToLive = TimeSpan.FromMinutes(1), SurviveLostReply = survivesLostReply };
         Task<Znode> creating = client.CreateAsync("/x", default, options, Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();

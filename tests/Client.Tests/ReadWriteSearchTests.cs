@@ -15,7 +15,7 @@ public sealed class ReadWriteSearchTests
     public async Task The_search_goes_on_though_the_applications_settings_for_tls_fail_once()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(30));
+        limit.CancelAfter(Hang.Limit);
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("CN=localhost", use: TestAuthority.ServerUse);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -23,7 +23,7 @@ public sealed class ReadWriteSearchTests
         int connections = 0;
         var services = new ServiceCollection();
         services.Configure<CoordinationOptions>(static options => options.AllowReadOnly = true);
-        services.AddCoordination(listener.LocalEndpoint.ToString()!).ConfigureTls(tls =>
+        services.AddCoordination(listener.LocalEndpoint.ToString()!).UseTestClock().ConfigureTls(tls =>
         {
             if (Interlocked.Increment(ref connections) == 2)
                 throw new InvalidOperationException("The vault is closed.");

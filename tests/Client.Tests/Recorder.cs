@@ -1,12 +1,11 @@
 using System.Threading.Channels;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>Collects a stream so that a test can wait for what it expects.</summary>
 internal sealed class Recorder<T> : IObserver<T>, IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly Channel<T> _values = Channel.CreateUnbounded<T>();
     private readonly IDisposable _subscription;
 
@@ -17,7 +16,7 @@ internal sealed class Recorder<T> : IObserver<T>, IDisposable
     public async Task<T> NextAsync()
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        timeout.CancelAfter(Patience);
+        timeout.CancelAfter(Hang.Limit);
         return await _values.Reader.ReadAsync(timeout.Token);
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -13,7 +14,7 @@ public sealed class RefusedWatchTests
     public async Task A_tree_that_a_busy_server_does_not_watch_is_watched_and_read_once_more()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using Recorder<TreeChange> changes = await FollowedThenCutAsync(client, server);
 
         using ScriptedServer.Peer busy = await server.AcceptSessionAsync();
@@ -32,7 +33,7 @@ public sealed class RefusedWatchTests
     public async Task A_server_that_knows_no_such_watches_is_asked_for_them_once_in_each_way()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using Recorder<TreeChange> changes = await FollowedThenCutAsync(client, server);
 
         foreach (OpCode way in (OpCode[])[OpCode.SetWatches2, OpCode.AddWatch])

@@ -6,9 +6,11 @@ namespace Coordination.Client.Tests;
 /// <summary>Writes that servers refuse: some for the time being, because their disk is full or they have no quorum.</summary>
 public sealed class RefusedWriteTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly ClientClock _clock = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -16,22 +18,24 @@ public sealed class RefusedWriteTests
     public async Task A_guaranteed_delete_tells_its_caller_of_the_refusal_and_goes_on()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = WithManualPauses(server);
         using ScriptedServer.Peer peer = await LooksAsync(server, client);
 
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.NotReadOnly);
-        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Patience, Cancellation));
+        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
         Assert.Equal(ErrorCode.NotReadOnly, refusal.Code);
         Assert.Equal(1, client.PendingGuaranteedDeletes);
 
         // A server without a quorum refuses this already.
+        await _clock.ElapseAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), ErrorCode.NotReadOnly);
+        await _clock.ElapseAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"));
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat));
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok);
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Patience, static () => "it is still pending", Cancellation);
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Hang.Limit, static () => "it is still pending", Cancellation);
     }
 
     /// <summary>The client's own next znode is let alone; one that was newer than the call, but there when it was refused, is not.</summary>
@@ -41,19 +45,20 @@ public sealed class RefusedWriteTests
     public async Task A_refused_delete_is_after_what_was_there_when_it_was_refused(long created, long owner, bool isDeleted)
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = WithManualPauses(server);
         using ScriptedServer.Peer peer = await LooksAsync(server, client);
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.NotReadOnly, zxid: 5);
-        await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Patience, Cancellation));
+        await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
+        await _clock.ElapseAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"), zxid: 9);
         await peer.ReplyAsync(
             await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = created, EphemeralOwner = owner }), zxid: 9);
         if (isDeleted)
             await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok, zxid: 10);
 
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Patience, static () => "it is still pending", Cancellation);
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Hang.Limit, static () => "it is still pending", Cancellation);
     }
 
     /// <summary>A new znode of the name has that version again.</summary>
@@ -61,7 +66,7 @@ public sealed class RefusedWriteTests
     public async Task A_guaranteed_delete_looks_before_it_is_sent_again_even_with_a_version()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         ScriptedServer.Peer first = await LooksAsync(server, client);
         Task<bool> deleting = client.DeleteAsync("/x", 0, Guaranteed, Cancellation).AsTask();
         await NextAsync(first, OpCode.Delete);
@@ -71,24 +76,25 @@ public sealed class RefusedWriteTests
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"), zxid: 900);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = 900 }), zxid: 900);
 
-        Assert.True(await deleting.WaitAsync(Patience, Cancellation));
+        Assert.True(await deleting.WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Fact]
     public async Task Of_deletes_of_one_znode_that_are_refused_again_and_again_one_goes_on()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = WithManualPauses(server);
         using ScriptedServer.Peer peer = await LooksAsync(server, client);
         Task refusing = RefuseAllAsync(peer);
         for (int i = 0; i < 3; i++)
         {
             Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
-            await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Patience, Cancellation));
+            await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
         }
 
+        await _clock.ElapseAsync(RetryPause, timers: 3);
         await Eventually.HoldsAsync(
-            () => client.PendingGuaranteedDeletes == 1, Patience, () => $"{client.PendingGuaranteedDeletes} are pending", Cancellation);
+            () => client.PendingGuaranteedDeletes == 1, Hang.Limit, () => $"{client.PendingGuaranteedDeletes} are pending", Cancellation);
         await client.DisposeAsync();
         await refusing;
     }
@@ -98,13 +104,22 @@ public sealed class RefusedWriteTests
     public async Task A_session_is_not_handed_over_while_its_deletes_are_refused()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, clock: _clock);
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 4_000);
         Task refusing = RefuseAllAsync(peer);
-        await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Patience, Cancellation));
+        await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => client.DetachAsync().AsTask().WaitAsync(Patience, Cancellation));
+        Task detaching = client.DetachAsync().AsTask();
+        await _clock.WaitForTimerAsync(client.Session.Timeout);
+        for (int i = 0; i < 4; i++)
+        {
+            // Any response keeps the session alive.
+            _clock.Advance(client.Session.Timeout / 4);
+            await Assert.ThrowsAsync<CoordinationException>(async () => await client.ExistsAsync("/x", Cancellation));
+        }
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => detaching.WaitAsync(Hang.Limit, Cancellation));
 
         Assert.False(client.Session.Lost.IsCancellationRequested);
         await client.DisposeAsync();
@@ -115,15 +130,18 @@ public sealed class RefusedWriteTests
     public async Task Who_may_not_create_a_missing_chroot_is_told_so_at_once()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString + "/app");
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString + "/app");
         Task<Znode> creating = client.CreateAsync("/x", cancellationToken: Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Create2), ErrorCode.NoNode);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Create2), ErrorCode.NoAuth);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), ErrorCode.NoNode);
 
-        await Assert.ThrowsAsync<AccessDeniedException>(() => creating.WaitAsync(Patience, Cancellation));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => creating.WaitAsync(Hang.Limit, Cancellation));
     }
+
+    private CoordinationClient WithManualPauses(ScriptedServer server) =>
+        TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: _clock, pauses: _clock);
 
     /// <summary>Connects a client and shows it a znode.</summary>
     private static async Task<ScriptedServer.Peer> LooksAsync(ScriptedServer server, CoordinationClient client)

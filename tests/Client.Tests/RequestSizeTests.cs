@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -14,7 +15,7 @@ public sealed class RequestSizeTests
     public async Task A_request_that_servers_do_not_take_fails_alone_and_the_longest_one_passes()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<ZnodeStat?> reading = client.ExistsAsync("/x", Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         (RequestHeader exists, _) = await peer.ReadRequestAsync();

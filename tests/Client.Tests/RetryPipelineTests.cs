@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Coordination.Testing;
 using Polly;
 using Polly.Retry;
 
@@ -16,7 +17,7 @@ public sealed class RetryPipelineTests
         int retries = 0;
         TaskCompletionSource third = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var options = new CoordinationOptions { ConnectionString = reserved.LocalEndPoint!.ToString()! };
-        await using var client = new CoordinationClient(options, new CoordinationClientServices
+        await using var client = TestClient.From(options, new CoordinationClientServices
         {
             ConfigureRetry = builder => builder.AddRetry(new RetryStrategyOptions
             {
@@ -34,6 +35,6 @@ public sealed class RetryPipelineTests
         _ = client.ExistsAsync("/x", TestContext.Current.CancellationToken).AsTask().ContinueWith(
             static task => task.Exception, TaskScheduler.Default);
 
-        await third.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await third.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
     }
 }

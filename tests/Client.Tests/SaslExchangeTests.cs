@@ -1,28 +1,34 @@
 using System.Security.Cryptography;
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Testing;
+using Polly;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>The order of messages around a SASL exchange, and exchanges that go wrong.</summary>
 public sealed class SaslExchangeTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ScriptedServer _server = new();
-    private readonly LeapingClock _clock = new();
+    private readonly ClientClock _clock = new();
     private readonly CoordinationClient _client;
 
-    public SaslExchangeTests() => _client = new(
+    public SaslExchangeTests() => _client = TestClient.From(
         new()
         {
             ConnectionString = _server.ConnectionString,
             Sasl = { Mechanism = SaslMechanism.DigestMd5, UserName = "ann", Password = "secret" },
-            SessionTimeout = Limit,
-            ConnectTimeout = Limit,
+            SessionTimeout = SessionTimeout,
             OperationTimeout = TimeSpan.FromHours(1),
         },
-        new() { Clock = _clock });
+        new()
+        {
+            // Without pauses between attempts, only the rule under test can delay a connection.
+            ConfigureRetry = static builder => builder.AddRetry(new() { MaxRetryAttempts = int.MaxValue, Delay = TimeSpan.Zero }),
+        },
+        _clock);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -88,21 +94,21 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     [Fact]
     public async Task Interrupted_exchanges_do_not_prolong_a_lost_session()
     {
-        SessionLoop loop = await LoseSessionAsync();
+        await LoseSessionAsync();
         ScriptedServer.Peer broken = await _server.AcceptSessionAsync();
         await ReadTokenAsync(broken);
-        TimeSpan failedAt = _clock.Now;
+        string? problem = _client.ConnectionProblem;
+
         broken.Dispose();
+        await Eventually.HoldsAsync(() => _client.ConnectionProblem != problem, Hang.Limit, static () => "the client saw no failure", Cancellation);
 
-        Task<ScriptedServer.Peer> next = _server.AcceptAsync();
-        while (await Task.WhenAny(next, Task.Delay(100, Cancellation)) != next)
-        {
-            _clock.Leap(Limit / 2);
-            loop.Post(static () => { });
-        }
+        // A handshake within the session timeout would prolong the session.
+        _clock.Advance(SessionTimeout);
+        await RunIterationsAsync();
+        Assert.False(_server.HasPendingConnection, "The client connected before the session could expire.");
 
-        await next;
-        Assert.True(_clock.Now - failedAt > Limit);
+        _clock.Advance(SessionTimeout);
+        await _server.AcceptAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -120,12 +126,22 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         return peer;
     }
 
-    private async Task<SessionLoop> LoseSessionAsync()
+    private async Task LoseSessionAsync()
     {
         await ConnectAsync();
+        _clock.Advance(2 * SessionTimeout);
+    }
+
+    /// <summary>Lets the I/O thread run more iterations than it needs to end one pass and to open the connection of the next.</summary>
+    private async Task RunIterationsAsync()
+    {
         SessionLoop loop = (await _client.OperationsAsync(Cancellation)).Loop;
-        loop.Post(() => _clock.Leap(2 * Limit));
-        return loop;
+        for (int i = 0; i < 10; i++)
+        {
+            var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            loop.Post(ran.SetResult);
+            await ran.Task.WaitAsync(Hang.Limit, Cancellation);
+        }
     }
 
     /// <summary>Plays the server's side. A null password answers like a server with <c>allowSaslFailedClients</c>.</summary>

@@ -1,4 +1,5 @@
 using Coordination.Server;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -7,12 +8,15 @@ public sealed class SaslTests(SaslTests.SecuredServer secured) : SaslContract, I
 {
     protected override string Server => secured.Server.ConnectionString;
 
+    protected override TimeProvider? Clock => null;
+
     public sealed class SecuredServer : IAsyncLifetime
     {
         public EmbeddedServer Server { get; private set; } = null!;
 
         public async ValueTask InitializeAsync() => Server = await EmbeddedServer.StartAsync(new()
         {
+            TimeProvider = new FakeTimeProvider(),
             Configure = static options =>
             {
                 options.Security.RequireSasl = true;

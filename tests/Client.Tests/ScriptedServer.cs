@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -19,15 +20,17 @@ internal sealed class ScriptedServer : IAsyncDisposable
 
     public string ConnectionString => _listener.LocalEndPoint!.ToString()!;
 
+    public bool HasPendingConnection => _listener.Poll(0, SelectMode.SelectRead);
+
     public async Task<Peer> AcceptAsync()
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(Hang.Limit);
         var peer = new Peer(await _listener.AcceptAsync(timeout.Token));
         _peers.Add(peer);
         return peer;
     }
 
-    /// <summary>Accepts and grants a session; a long one, so that no heartbeat comes between while the machine is busy.</summary>
+    /// <summary>Accepts a connection and grants a session.</summary>
     public async Task<Peer> AcceptSessionAsync(long id = 77, int timeout = 60_000)
     {
         Peer peer = await AcceptAsync();
@@ -51,7 +54,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
 
         public async Task<byte[]> ReadBytesAsync(int count)
         {
-            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            using var timeout = new CancellationTokenSource(Hang.Limit);
             byte[] bytes = new byte[count];
             for (int read = 0; read < count;)
             {

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -9,13 +9,15 @@ public sealed class ScriptedServerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
+    private readonly ClientClock _clock = new();
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_reply_out_of_turn_breaks_the_connection_and_the_read_is_sent_again()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<Znode?> reading = client.TryGetAsync("/x", Cancellation).AsTask();
 
         using ScriptedServer.Peer first = await server.AcceptSessionAsync();
@@ -38,7 +40,7 @@ public sealed class ScriptedServerTests
     public async Task Garbage_breaks_the_connection_and_nothing_else(string hex)
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<Znode?> reading = client.TryGetAsync("/x", Cancellation).AsTask();
 
         using ScriptedServer.Peer first = await server.AcceptSessionAsync();
@@ -55,7 +57,7 @@ public sealed class ScriptedServerTests
     public async Task A_refused_session_is_lost_and_a_new_one_is_asked_for_with_the_old_zxid()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<ZnodeStat?> reading = client.ExistsAsync("/x", Cancellation).AsTask();
         ScriptedServer.Peer first = await server.AcceptSessionAsync(id: 77);
         (RequestHeader header, _) = await first.ReadRequestAsync();
@@ -80,7 +82,7 @@ public sealed class ScriptedServerTests
     public async Task Whoever_relies_on_a_session_hears_of_its_end_before_the_server_does()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         SessionInfo session = await connecting;
@@ -100,12 +102,12 @@ public sealed class ScriptedServerTests
     public async Task A_client_that_is_content_with_reading_reads_though_nobody_can_close_its_old_session()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
         Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
         using (await server.AcceptSessionAsync(timeout: 1_000))
-            await connecting;
+            _clock.Advance((await connecting).Timeout);
 
-        using ScriptedServer.Peer peer = await TurnAwayUntilReadingIsEnoughAsync(server).WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        using ScriptedServer.Peer peer = await TurnAwayUntilReadingIsEnoughAsync(server).WaitAsync(Hang.Limit, Cancellation);
         await peer.WriteAsync(new ConnectResponse(0, 10_000, 78, new byte[16], true));
 
         Assert.Equal(78, (await client.ConnectAsync(Cancellation)).Id);
@@ -116,12 +118,12 @@ public sealed class ScriptedServerTests
     public async Task A_session_left_for_reading_is_closed_before_the_next_one_where_there_is_a_quorum_after_all()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
         Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
         using (await server.AcceptSessionAsync(timeout: 1_000))
-            await connecting;
+            _clock.Advance((await connecting).Timeout);
 
-        using ScriptedServer.Peer peer = await TurnAwayUntilReadingIsEnoughAsync(server).WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        using ScriptedServer.Peer peer = await TurnAwayUntilReadingIsEnoughAsync(server).WaitAsync(Hang.Limit, Cancellation);
         await peer.WriteAsync(new ConnectResponse(0, 10_000, 78, new byte[16], false));
         using ScriptedServer.Peer closing = await server.AcceptSessionAsync(id: 77);
         (RequestHeader close, _) = await closing.ReadRequestAsync();
@@ -137,7 +139,7 @@ public sealed class ScriptedServerTests
     public async Task A_read_is_sent_as_often_as_the_options_say()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.MaxSendAttempts = 2);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.MaxSendAttempts = 2);
         Task<Znode?> reading = client.TryGetAsync("/x", Cancellation).AsTask();
         for (int sending = 1; sending <= 2; sending++)
         {
@@ -165,7 +167,7 @@ public sealed class ScriptedServerTests
         await using var server = new ScriptedServer();
         var options = new CoordinationOptions { ConnectionString = server.ConnectionString };
         options.Credentials.Add(CoordinationCredential.Digest("u", "p"));
-        await using var client = new CoordinationClient(options);
+        await using var client = TestClient.From(options);
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
         ScriptedServer.Peer first = await server.AcceptSessionAsync();
         (RequestHeader auth, _) = await first.ReadRequestAsync();
@@ -198,7 +200,7 @@ public sealed class ScriptedServerTests
     public async Task Refused_credentials_close_the_client()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task connecting = client.ConnectAsync(Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await connecting;
@@ -214,23 +216,24 @@ public sealed class ScriptedServerTests
         await Assert.ThrowsAsync<AuthenticationFailedException>(async () => await client.TryGetAsync("/x", Cancellation));
         Assert.True(client.Session.Lost.IsCancellationRequested);
         Task again = client.AuthenticateAsync(CoordinationCredential.Digest("u", "other"), Cancellation).AsTask();
-        await Assert.ThrowsAsync<AuthenticationFailedException>(() => again.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+        await Assert.ThrowsAsync<AuthenticationFailedException>(() => again.WaitAsync(Hang.Limit, Cancellation));
 
         // Streams hear of it too: those that only wait, and those that come later.
-        await Assert.ThrowsAsync<AuthenticationFailedException>(() => views.Completion.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+        await Assert.ThrowsAsync<AuthenticationFailedException>(() => views.Completion.WaitAsync(Hang.Limit, Cancellation));
         using var late = new Recorder<TreeChange>(client.ObserveTree("/x"));
-        await Assert.ThrowsAsync<AuthenticationFailedException>(() => late.Completion.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+        await Assert.ThrowsAsync<AuthenticationFailedException>(() => late.Completion.WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Fact]
     public async Task Credentials_wait_for_a_server_no_longer_than_other_calls_and_are_told_to_the_next_one()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(
-            server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(500));
+        await using CoordinationClient client = TestClient.Create(
+            server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(500), _clock);
         Task authenticating = client.AuthenticateAsync(CoordinationCredential.Digest("u", "p"), Cancellation).AsTask();
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => authenticating.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+        await _clock.ElapseAsync(client.OperationTimeout);
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => authenticating.WaitAsync(Hang.Limit, Cancellation));
 
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         Assert.Equal(WellKnownXid.Auth, (await peer.ReadRequestAsync()).Header.Xid);
@@ -240,15 +243,16 @@ public sealed class ScriptedServerTests
     public async Task Credentials_that_are_given_again_and_again_are_told_to_the_next_server_once()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(
-            server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(300));
+        await using CoordinationClient client = TestClient.Create(
+            server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(300), _clock);
         foreach (string password in (string[])["old", "new", "new"])
         {
             var credential = CoordinationCredential.Digest("u", password);
             Task first = client.AuthenticateAsync(credential, Cancellation).AsTask();
             Task second = client.AuthenticateAsync(credential, Cancellation).AsTask();
-            await Assert.ThrowsAsync<ConnectionUnavailableException>(() => first.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
-            await Assert.ThrowsAsync<ConnectionUnavailableException>(() => second.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+            await _clock.ElapseAsync(client.OperationTimeout, timers: 2);
+            await Assert.ThrowsAsync<ConnectionUnavailableException>(() => first.WaitAsync(Hang.Limit, Cancellation));
+            await Assert.ThrowsAsync<ConnectionUnavailableException>(() => second.WaitAsync(Hang.Limit, Cancellation));
         }
 
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
@@ -271,7 +275,7 @@ public sealed class ScriptedServerTests
     public async Task A_reply_whose_body_is_garbage_leaves_no_caller_waiting_for_ever()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<Znode?> reading = client.TryGetAsync("/x", Cancellation).AsTask();
         Task<ZnodeStat> writing = client.SetAsync("/y", default, cancellationToken: Cancellation).AsTask();
 
@@ -279,12 +283,12 @@ public sealed class ScriptedServerTests
         (RequestHeader get, _) = await first.ReadRequestAsync();
         await first.ReadRequestAsync();
         await first.ReplyAsync(get.Xid, ErrorCode.Ok);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
 
         using ScriptedServer.Peer second = await server.AcceptSessionAsync();
         (get, _) = await second.ReadRequestAsync();
         await second.ReplyAsync(get.Xid, new GetDataResponse([2], SomeStat));
-        Assert.Equal([2], (await reading.WaitAsync(TimeSpan.FromSeconds(20), Cancellation))!.Data.ToArray());
+        Assert.Equal([2], (await reading.WaitAsync(Hang.Limit, Cancellation))!.Data.ToArray());
     }
 
     /// <summary>The create fills the socket's buffer, so the list behind it is never sent, and would wait for the next connection.</summary>
@@ -292,8 +296,8 @@ public sealed class ScriptedServerTests
     public async Task A_create_that_has_failed_says_so_before_the_list_behind_it_can_be_read()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(
-            server.ConnectionString, static o => (o.OperationTimeout, o.MaxRequestSize) = (TimeSpan.FromMinutes(10), int.MaxValue));
+        await using CoordinationClient client = TestClient.Create(
+            server.ConnectionString, static o => o.MaxRequestSize = int.MaxValue);
         Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
         using (ScriptedServer.Peer peer = await server.AcceptSessionAsync())
         {
@@ -302,7 +306,7 @@ public sealed class ScriptedServerTests
             await peer.ReadBytesAsync(100);
             peer.Dispose();
 
-            await Assert.ThrowsAsync<OutcomeUnknownException>(() => creating.WaitAsync(TimeSpan.FromSeconds(20), Cancellation));
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => creating.WaitAsync(Hang.Limit, Cancellation));
         }
     }
 
@@ -310,7 +314,7 @@ public sealed class ScriptedServerTests
     public async Task A_server_without_recursive_watches_is_followed_znode_by_znode()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/x"));
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         (RequestHeader add, _) = await peer.ReadRequestAsync();
@@ -335,7 +339,7 @@ public sealed class ScriptedServerTests
     public async Task A_server_that_is_too_old_is_named_as_such_and_many_reads_become_single_ones()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task<Znode> creating = client.CreateAsync("/x", cancellationToken: Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         (RequestHeader header, _) = await peer.ReadRequestAsync();
@@ -358,7 +362,7 @@ public sealed class ScriptedServerTests
     public async Task A_throttled_call_says_that_nothing_happened()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task reading = client.TryGetAsync("/x", Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.ThrottledOp);
@@ -373,25 +377,23 @@ public sealed class ScriptedServerTests
     public async Task A_create_that_survives_lost_replies_gives_a_busy_server_time()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: _clock, pauses: _clock);
         Task<Znode> creating = client.CreateAsync("/x", options: new() { SurviveLostReply = true }, cancellationToken: Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         (RequestHeader first, _) = await peer.ReadRequestAsync();
-        long refusedAt = Stopwatch.GetTimestamp();
         await peer.ReplyAsync(first.Xid, ErrorCode.ThrottledOp);
+        await _clock.ElapseAsync(TimeSpan.FromMilliseconds(100));
         (RequestHeader second, _) = await peer.ReadRequestAsync();
-        TimeSpan pause = Stopwatch.GetElapsedTime(refusedAt);
         await peer.ReplyAsync(second.Xid, new Create2Response("/made", SomeStat));
 
         Assert.Equal("/made", (await creating).Path.Value);
         Assert.Equal(first.Type, second.Type);
-        Assert.True(pause >= TimeSpan.FromMilliseconds(50), $"{pause}");
     }
 
     [Fact]
     public async Task Sasl_is_refused_before_anything_is_sent()
     {
-        await using CoordinationClient client = CoordinationClient.Create("127.0.0.1:1");
+        await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         var sasl = new CoordinationCredential { Scheme = "sasl", Data = "ann" };
 
         var late = await Assert.ThrowsAsync<NotSupportedException>(async () => await client.AuthenticateAsync(sasl, Cancellation));
@@ -405,7 +407,7 @@ public sealed class ScriptedServerTests
     public async Task A_subscriber_that_throws_loses_only_its_own_subscription()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         var thrown = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using IDisposable bad = client.Observe("/x").Subscribe(new Throwing(thrown));
         using var good = new Recorder<ZnodeView>(client.Observe("/x"));

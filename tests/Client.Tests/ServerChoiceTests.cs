@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -12,13 +14,13 @@ public sealed class ServerChoiceTests
     [Fact]
     public async Task A_name_is_looked_up_again_for_every_attempt()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         int asked = 0;
 
         // Nobody listens where the name points at first.
         Assert.SkipWhen(OperatingSystem.IsMacOS(), "macOS does not route 127.0.0.2 to loopback.");
         HostResolver resolver = new(_ => [Interlocked.Increment(ref asked) == 1 ? IPAddress.Parse("127.0.0.2") : IPAddress.Loopback]);
-        await using CoordinationClient client = new(new() { ConnectionString = $"moving.test:{PortOf(server)}" }, new() { Resolver = resolver });
+        await using CoordinationClient client = TestClient.From(new() { ConnectionString = $"moving.test:{PortOf(server)}" }, new() { Resolver = resolver });
         await client.ConnectAsync(Cancellation);
 
         Assert.InRange(asked, 2, int.MaxValue);
@@ -37,7 +39,7 @@ public sealed class ServerChoiceTests
     /// <summary>The hosts that clients try first, until all three have been.</summary>
     private static async Task<HashSet<string>> FirstChoicesAsync(bool prefersLocal, int atMost)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         int port = PortOf(server);
         CoordinationOptions options = new() { ConnectionString = $"one.test:{port},two.test:{port},localhost:{port}", PreferLocalServer = prefersLocal };
         HashSet<string> first = new(StringComparer.Ordinal);
@@ -49,7 +51,7 @@ public sealed class ServerChoiceTests
                 asked.Enqueue(host);
                 return [IPAddress.Loopback];
             });
-            await using CoordinationClient client = new(options, new() { Resolver = resolver });
+            await using CoordinationClient client = TestClient.From(options, new() { Resolver = resolver });
             await client.ConnectAsync(Cancellation);
             first.Add(asked.First());
         }

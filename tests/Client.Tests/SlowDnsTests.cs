@@ -2,31 +2,33 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
 /// <summary>Name servers that answer late or not at all. The resolver is injected, and every name stands for loopback.</summary>
 public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Answer_that_arrives_after_the_attempt_timed_out_is_used()
     {
-        using var timedOut = new ManualResetEventSlim();
+        var clock = new ClientClock();
+        var logger = new FakeLogger();
         int lookups = 0;
         HostResolver resolver = new(_ =>
         {
             if (Interlocked.Increment(ref lookups) > 1)
                 throw new SocketException((int)SocketError.TryAgain);
-            timedOut.Wait(Limit, CancellationToken.None);
+            clock.Advance(TimeSpan.FromSeconds(1));
+            logger.WaitForAsync("Cannot connect to any server").GetAwaiter().GetResult();
             return [IPAddress.Loopback];
         });
-        await using CoordinationClient client = new(
+        await using CoordinationClient client = TestClient.From(
             new() { ConnectionString = Named(server.ConnectionString), SessionTimeout = TimeSpan.FromSeconds(1) },
-            new() { Resolver = resolver, Logger = new LineLogger(line => SetIfUnreachable(line, timedOut)) });
+            new() { Resolver = resolver, Logger = logger },
+            clock);
 
         Assert.NotNull(await client.ExistsAsync("/", Cancellation));
     }
@@ -38,8 +40,8 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         using var dns = new FailingDns(silent);
-        await using CoordinationClient client = new(
-            new() { ConnectionString = Named(proxy.ConnectionString) }, new() { Resolver = dns.Resolver });
+        await using CoordinationClient client = TestClient.From(
+            new() { ConnectionString = Named(proxy.ConnectionString) }, new() { Resolver = dns.Resolver }, dns.Clock);
         SessionInfo before = await client.ConnectAsync(Cancellation);
 
         proxy.CutAll();
@@ -53,7 +55,7 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
     {
         await using var scripted = new ScriptedServer();
         using var dns = new FailingDns(silent: false);
-        await using CoordinationClient client = new(
+        await using CoordinationClient client = TestClient.From(
             new() { ConnectionString = Named(scripted.ConnectionString), AllowReadOnly = true }, new() { Resolver = dns.Resolver });
         Task connecting = client.ConnectAsync(Cancellation).AsTask();
         using ScriptedServer.Peer session = await scripted.AcceptAsync();
@@ -69,12 +71,6 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
 
     private static string Named(string endPoint) => $"localhost:{IPEndPoint.Parse(endPoint).Port}";
 
-    private static void SetIfUnreachable(string line, ManualResetEventSlim signal)
-    {
-        if (line.StartsWith("Cannot connect to any server", StringComparison.Ordinal))
-            signal.Set();
-    }
-
     /// <summary>Answers the first lookup only.</summary>
     private sealed class FailingDns(bool silent) : IDisposable
     {
@@ -83,6 +79,9 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
         private int _lookups;
 
         public HostResolver Resolver => new(LookUp);
+
+        /// <summary>The clock that advances while a lookup is silent.</summary>
+        public ClientClock Clock { get; } = new();
 
         public int Lookups => Volatile.Read(ref _lookups);
 
@@ -99,6 +98,8 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
         {
             if (Interlocked.Increment(ref _lookups) == 1)
                 return [IPAddress.Loopback];
+            if (silent)
+                Clock.Advance(TimeSpan.FromSeconds(1));
             lock (_gate)
             {
                 while (silent && !_ended)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Client.Tests;
@@ -7,8 +8,6 @@ namespace Coordination.Client.Tests;
 /// <summary>Every stream ends, and leaves nothing behind, however its end and its beginning meet.</summary>
 public sealed class StreamEndTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -17,40 +16,40 @@ public sealed class StreamEndTests
     public async Task A_stream_that_waits_for_its_server_ends_with_the_client()
     {
         var endpoint = new Endpoint(new TaskCompletionSource().Task, static _ => { });
-        var client = new CoordinationClient(new(), new() { Endpoint = endpoint });
+        var client = TestClient.From(new(), new() { Endpoint = endpoint });
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
 
         client.Dispose();
 
-        await views.Completion.WaitAsync(Limit, Cancellation);
+        await views.Completion.WaitAsync(Hang.Limit, Cancellation);
     }
 
     [Fact]
     public async Task A_stream_ends_if_the_client_is_disposed_while_it_opens()
     {
         var endpoint = new Endpoint(Task.CompletedTask, static client => ((CoordinationClient)client).Dispose());
-        await using var client = new CoordinationClient(new(), new() { Endpoint = endpoint });
+        await using var client = TestClient.From(new(), new() { Endpoint = endpoint });
 
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
 
-        await views.Completion.WaitAsync(Limit, Cancellation);
+        await views.Completion.WaitAsync(Hang.Limit, Cancellation);
     }
 
     [Fact]
     public async Task A_stream_ends_with_a_client_whose_own_thread_has_failed()
     {
-        await using CoordinationClient client = CoordinationClient.Create("127.0.0.1:1");
+        await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
 
         (await client.OperationsAsync(Cancellation)).Loop.Post(static () => throw new InvalidOperationException("This thread has failed."));
 
-        await views.Completion.WaitAsync(Limit, Cancellation);
+        await views.Completion.WaitAsync(Hang.Limit, Cancellation);
     }
 
     [Fact]
     public async Task Who_joins_a_stream_that_has_failed_hears_of_it()
     {
-        await using CoordinationClient client = CoordinationClient.Create("127.0.0.1:1");
+        await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         var watch = new ZnodeWatch(new(await client.OperationsAsync(Cancellation)), "/x", NullLogger.Instance);
         watch.End(new AccessDeniedException("/x"));
         watch.End(null);
@@ -61,14 +60,14 @@ public sealed class StreamEndTests
             return System.Reactive.Disposables.Disposable.Empty;
         }));
 
-        await Assert.ThrowsAsync<AccessDeniedException>(() => late.Completion.WaitAsync(Limit, Cancellation));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => late.Completion.WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Fact]
     public async Task A_reading_that_outlasts_its_stream_leaves_no_listener()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         var children = new Recorder<ChildrenView>(client.ObserveChildren("/x"));
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         RequestHeader list = (await peer.ReadRequestAsync()).Header;
@@ -80,7 +79,7 @@ public sealed class StreamEndTests
         var listeners = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Post(() => listeners.SetResult(loop.Watches.Count));
 
-        Assert.Equal(0, await listeners.Task.WaitAsync(Limit, Cancellation));
+        Assert.Equal(0, await listeners.Task.WaitAsync(Hang.Limit, Cancellation));
     }
 
     /// <summary>On servers below 3.9 a recursive watch takes the place of the others on its path.</summary>
@@ -89,7 +88,7 @@ public sealed class StreamEndTests
     {
         const int Trees = 8;
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var states = new Recorder<SessionChange>(client.SessionChanges);
         using var children = new Recorder<ChildrenView>(client.ObserveChildren("/x"));
         ScriptedServer.Peer first = await server.AcceptSessionAsync();
@@ -109,7 +108,7 @@ public sealed class StreamEndTests
         {
             ActivitySource.AddActivityListener(listener);
             Recorder<TreeChange>[] trees = [.. Enumerable.Range(0, Trees).Select(_ => new Recorder<TreeChange>(client.ObserveTree("/x")))];
-            Assert.True(asked.Wait(Limit, Cancellation));
+            Assert.True(asked.Wait(Hang.Limit, Cancellation));
             foreach (Recorder<TreeChange> tree in trees)
                 tree.Dispose();
         }

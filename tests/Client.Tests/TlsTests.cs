@@ -5,6 +5,7 @@ using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -19,7 +20,7 @@ public sealed class TlsTests : TlsClientSetup
     {
         await using EmbeddedServer server = await StartAsync(protocol);
         WriteClient(file);
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, options => Enable(options, file));
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, options => Enable(options, file));
 
         await UseAsync(client);
     }
@@ -29,14 +30,20 @@ public sealed class TlsTests : TlsClientSetup
     {
         await using EmbeddedServer server = await StartAsync(SslProtocols.None);
         WriteClient("client.pem");
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, options =>
-        {
-            Enable(options, "client.pem");
-            options.Tls.ServerName = "elsewhere.example";
-            options.OperationTimeout = TimeSpan.FromSeconds(3);
-        });
+        var clock = new ClientClock();
+        await using CoordinationClient client = TestClient.Create(
+            server.ConnectionString,
+            options =>
+            {
+                Enable(options, "client.pem");
+                options.Tls.ServerName = "elsewhere.example";
+                options.OperationTimeout = ClientInternals.Instant;
+            },
+            clock);
+        Task reading = client.ExistsAsync("/x", Cancellation).AsTask();
+        await client.WaitForProblemAsync("TLS: ");
 
-        var error = await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await client.ExistsAsync("/x", Cancellation));
+        var error = await Assert.ThrowsAsync<ConnectionUnavailableException>(() => clock.AdvanceUntilAsync(reading, ClientInternals.Instant));
 
         Assert.Contains("TLS: ", error.Message, StringComparison.Ordinal);
     }
@@ -48,7 +55,7 @@ public sealed class TlsTests : TlsClientSetup
         using X509Certificate2 own = Authority.Issue("CN=hook", use: TestAuthority.ClientUse);
         string? judged = null;
         var services = new ServiceCollection();
-        services.AddCoordination(server.ConnectionString).ConfigureTls(options =>
+        services.AddCoordination(server.ConnectionString).UseTestClock().ConfigureTls(options =>
         {
             options.ClientCertificates = [own];
             options.RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
@@ -75,6 +82,7 @@ public sealed class TlsTests : TlsClientSetup
 
     private Task<EmbeddedServer> StartAsync(SslProtocols protocols) => EmbeddedServer.StartAsync(new()
     {
+        TimeProvider = new FakeTimeProvider(),
         Configure = options =>
         {
             options.Tls.OnClientPort = true;

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -10,8 +11,7 @@ public sealed class TreeReadCostTests : IAsyncDisposable
     private readonly ScriptedServer _server = new();
     private readonly CoordinationClient _client;
 
-    public TreeReadCostTests() => _client = CoordinationClient.Create(
-        _server.ConnectionString, static o => (o.OperationTimeout, o.SessionTimeout) = (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(10)));
+    public TreeReadCostTests() => _client = TestClient.Create(_server.ConnectionString);
 
     public async ValueTask DisposeAsync()
     {
@@ -23,7 +23,7 @@ public sealed class TreeReadCostTests : IAsyncDisposable
     public async Task Changed_znodes_are_read_in_one_round_trip_and_reported_in_order()
     {
         using var changes = new Recorder<TreeChange>(_client.ObserveTree("/x", new() { MaxDepth = 1 }));
-        using ScriptedServer.Peer peer = await _server.AcceptSessionAsync(timeout: 600_000);
+        using ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.Ok);
         int list = await ExpectAsync(peer, OpCode.GetChildren2, "/x");
         foreach (string path in (string[])["/x/c", "/x/a", "/x/b"])
@@ -47,7 +47,7 @@ public sealed class TreeReadCostTests : IAsyncDisposable
     public async Task Without_recursive_watches_only_the_changed_child_is_read()
     {
         using var changes = new Recorder<TreeChange>(_client.ObserveTree("/x", new() { MaxDepth = 1 }));
-        using ScriptedServer.Peer peer = await _server.AcceptSessionAsync(timeout: 600_000);
+        using ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.Unimplemented);
         await AnswerRootAsync(peer, ["a"]);
         await AnswerDataAsync(peer, "/x/a");
@@ -82,7 +82,7 @@ public sealed class TreeReadCostTests : IAsyncDisposable
     // Each of these requests starts with a path and at least one more byte, like GetDataRequest.
     private static async Task<int> ExpectAsync(ScriptedServer.Peer peer, OpCode type, string path)
     {
-        (RequestHeader header, byte[] body) = await peer.ReadRequestAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        (RequestHeader header, byte[] body) = await peer.ReadRequestAsync().WaitAsync(Hang.Limit);
         Assert.Equal((type, path), (header.Type, ScriptedServer.Peer.Parse<GetDataRequest>(body).Path));
         return header.Xid;
     }

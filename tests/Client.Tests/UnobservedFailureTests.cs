@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -20,7 +21,7 @@ public sealed class UnobservedFailureTests
     private static async Task ReadForbiddenTreeAsync()
     {
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/forbidden"));
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.Ok);
@@ -31,12 +32,16 @@ public sealed class UnobservedFailureTests
 
     private static async Task CloseDuringCreateAsync()
     {
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
-        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: clock, pauses: clock);
         Task creating = client.CreateAsync("/x", options: new() { SurviveLostReply = true }, cancellationToken: Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReadRequestAsync();
-        await client.DisposeAsync();
+        Task closing = client.DisposeAsync().AsTask();
+        Assert.Equal(OpCode.CloseSession, (await peer.ReadRequestAsync()).Header.Type);
+        clock.Advance(TimeSpan.FromSeconds(2));
+        await closing.WaitAsync(Hang.Limit, Cancellation);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => creating);
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -26,7 +27,7 @@ public sealed class WakeUpTests : IDisposable
         Task<bool> spinning = Task.Run(() => _wake.Spin(_socket, Endless), Cancellation);
         _socket.Send(new byte[1]);
 
-        Assert.True(await spinning.WaitAsync(TimeSpan.FromSeconds(30), Cancellation));
+        Assert.True(await spinning.WaitAsync(Hang.Limit, Cancellation));
         Assert.False(_wake.Spin(_socket, TimeSpan.Zero));
     }
 
@@ -43,7 +44,7 @@ public sealed class WakeUpTests : IDisposable
             Cancellation);
         _wake.Wake();
 
-        Assert.False(await spinning.WaitAsync(TimeSpan.FromSeconds(30), Cancellation));
+        Assert.False(await spinning.WaitAsync(Hang.Limit, Cancellation));
     }
 
     public void Dispose()

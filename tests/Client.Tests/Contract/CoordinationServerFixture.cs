@@ -1,5 +1,6 @@
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -24,21 +25,41 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
         return int.Parse(line.Split('\t')[1]);
     }
 
+    /// <summary>A clock for a client of this server, or null if the server runs in real time and so needs heartbeats in real time.</summary>
+    public virtual ClientClock? NewClock() => null;
+
+    /// <summary>Advances the server's clock. A server in real time ignores the call, so the test must wait for the effect in either case.</summary>
+    public virtual void Advance(TimeSpan time)
+    {
+    }
+
     /// <summary>A client of this server.</summary>
-    public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "") => CoordinationClient.Create(
-        ConnectionString + chroot,
-        options => options.SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(10));
+    public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "", ClientClock? clock = null) =>
+        ClientOf(ConnectionString + chroot, options => options.SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(10), clock);
+
+    /// <summary>A client of any address, such as a proxy's, with a clock that suits this server.</summary>
+    public CoordinationClient ClientOf(string connectionString, Action<CoordinationOptions>? configure = null, ClientClock? clock = null) =>
+        TestClient.Create(connectionString, configure, clock ?? NewClock() ?? TimeProvider.System);
+
+    /// <summary>A client with its own services, and with a clock that suits this server.</summary>
+    public CoordinationClient ClientFrom(CoordinationOptions options, CoordinationClientServices services) =>
+        TestClient.From(options, services, NewClock() ?? TimeProvider.System);
 }
 
-/// <summary>Our own server, inside the process of the test.</summary>
+/// <summary>Our own server, inside the process of the test. Time passes for it and its clients only when a test advances it.</summary>
 public sealed class OurFixture : CoordinationServerFixture
 {
+    private readonly FakeTimeProvider _clock = new();
     private EmbeddedServer? _server;
 
     public override string ConnectionString => _server!.ConnectionString;
 
+    public override ClientClock NewClock() => new();
+
+    public override void Advance(TimeSpan time) => _clock.Advance(time);
+
     public override async ValueTask InitializeAsync() =>
-        _server = await EmbeddedServer.StartAsync(new() { Configure = static options => options.ExtendedTypes = true });
+        _server = await EmbeddedServer.StartAsync(new() { TimeProvider = _clock, Configure = static options => options.ExtendedTypes = true });
 
     public override async ValueTask DisposeAsync()
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -9,12 +8,13 @@ namespace Coordination.Client.Tests;
 /// <summary>What happens when the network does what networks do, against any server.</summary>
 public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     /// <summary>For sessions whose end is waited for. All others are to outlast whatever holds this machine up.</summary>
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(10);
+
+    /// <summary>The clock of the clients whose time a test advances, or null for a server in real time.</summary>
+    private readonly ClientClock? _clock = server.NewClock();
 
     private FaultProxy _proxy = null!;
     private CoordinationClient _client = null!;
@@ -120,14 +120,14 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         };
 
         Task<Znode> creating = _client.CreateAsync(parent / "lock-", default, Protected, cancellation.Token).AsTask();
-        await sent.Task.WaitAsync(Patience, Cancellation);
+        await sent.Task.WaitAsync(Hang.Limit, Cancellation);
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => creating);
         _proxy.Filter = null;
         using var children = new Recorder<ChildrenView>(_other.ObserveChildren(parent));
         _proxy.Heal();
 
-        await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Patience, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
+        await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Hang.Limit, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
         await children.UntilAsync(view => view.Current is { Names.Count: 0 });
         await _other.SyncAsync(parent, Cancellation);
         Assert.Empty((await _other.GetChildrenAsync(parent, Cancellation)).Names);
@@ -148,8 +148,8 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         Assert.Equal(1, _client.PendingGuaranteedDeletes);
         _proxy.RefusesConnections = false;
 
-        await _other.WaitUntilDeletedAsync(path, Cancellation).AsTask().WaitAsync(Patience, Cancellation);
-        await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Patience, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
+        await _other.WaitUntilDeletedAsync(path, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
+        await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Hang.Limit, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
     }
 
     /// <summary>The znode meant goes by the delete itself, whose answer is lost, or with the session, while the delete waits for a connection.</summary>
@@ -159,7 +159,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     public async Task A_guaranteed_delete_leaves_alone_what_somebody_makes_under_the_same_name(bool sessionEnds)
     {
         ZnodePath path = NewPath();
-        await using CoordinationClient client = await ConnectAsync(sessionEnds ? Short : Long);
+        await using CoordinationClient client = await ConnectAsync(sessionEnds ? Short : Long, _clock);
         await client.CreateAsync(path, default, new() { Kind = CreateKind.Ephemeral }, Cancellation);
         Task gone = sessionEnds ? Task.CompletedTask : CutAtReplyTo(OpCode.Delete);
         _proxy.RefusesConnections = true;
@@ -167,12 +167,14 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
             _proxy.CutAll();
 
         Task<bool> deleting = client.DeleteAsync(path, null, new() { Guaranteed = true }, Cancellation).AsTask();
-        await gone.WaitAsync(Patience, Cancellation);
-        await _other.WaitUntilDeletedAsync(path, Cancellation).AsTask().WaitAsync(Patience, Cancellation);
+        if (sessionEnds)
+            Advance(Short * 1.5);
+        await gone.WaitAsync(Hang.Limit, Cancellation);
+        await _other.WaitUntilDeletedAsync(path, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
         Znode theirs = await _other.CreateAsync(path, cancellationToken: Cancellation);
         _proxy.RefusesConnections = false;
 
-        Assert.True(await deleting.WaitAsync(Patience, Cancellation));
+        Assert.True(await deleting.WaitAsync(Hang.Limit, Cancellation));
         Assert.Equal(theirs.Stat.Czxid, (await _other.ExistsAsync(path, Cancellation))?.Czxid);
     }
 
@@ -208,15 +210,18 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     public async Task A_held_session_is_declared_lost_before_its_ephemeral_znode_goes()
     {
         ZnodePath path = NewPath();
-        await using CoordinationClient client = await ConnectAsync(Short);
+        await using CoordinationClient client = await ConnectAsync(Short, _clock);
         using IDisposable hold = client.HoldSession();
         await client.CreateAsync(path, default, new() { Kind = CreateKind.Ephemeral }, Cancellation);
         SessionInfo session = client.Session;
         Task<bool> lostFirst = IsLostWhenItGoesAsync();
 
         _proxy.BlackHole();
+        Advance(Short - TimeSpan.FromMilliseconds(1));
+        await Eventually.HoldsAsync(() => session.Lost.IsCancellationRequested, Hang.Limit, static () => "the session is not lost", Cancellation);
+        Advance(Short / 2);
 
-        Assert.True(await lostFirst.WaitAsync(Patience, Cancellation), "The znode went before the token fired.");
+        Assert.True(await lostFirst.WaitAsync(Hang.Limit, Cancellation), "The znode went before the token fired.");
         Assert.Equal(TimeSpan.Zero, session.SafeFor);
         _proxy.Heal();
         SessionInfo next = await client.ConnectAsync(Cancellation);
@@ -235,12 +240,13 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     public async Task A_session_presumed_lost_is_closed_and_not_resumed()
     {
         ZnodePath path = NewPath();
-        await using CoordinationClient client = await ConnectAsync(Short);
+        await using CoordinationClient client = await ConnectAsync(Short, _clock);
         await client.CreateAsync(path, default, new() { Kind = CreateKind.Ephemeral }, Cancellation);
         SessionInfo session = client.Session;
         using var states = new Recorder<SessionChange>(client.SessionChanges);
 
         _proxy.BlackHole(FrameDirection.ToClient);
+        _clock?.Advance(Short);
         await states.UntilAsync(change => change.State == SessionState.Lost);
         _proxy.Heal();
         SessionChange connected = await states.UntilAsync(change => change.State == SessionState.Connected && change.Session.Id != session.Id);
@@ -255,11 +261,12 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     public async Task While_held_the_deadline_moves_on_without_any_call()
     {
         const int Probes = 5;
-        await using CoordinationClient client = await ConnectAsync(TimeSpan.FromSeconds(6));
+        await using CoordinationClient client = await ConnectAsync(TimeSpan.FromSeconds(6), _clock);
         using IDisposable hold = client.HoldSession();
         CancellationToken lost = client.Session.Lost;
         TimeSpan atFirst = client.Session.SafeFor;
-        long start = Stopwatch.GetTimestamp();
+        TimeProvider time = _clock ?? TimeProvider.System;
+        long start = time.GetTimestamp();
         int probes = 0;
         var enough = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _proxy.Filter = frame =>
@@ -269,21 +276,30 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
             return FrameVerdict.Forward;
         };
 
-        await enough.Task.WaitAsync(Patience, Cancellation);
+        for (int i = 0; _clock is not null && i < Probes; i++)
+        {
+            Advance(client.Session.Timeout / 5);
+            await Eventually.HoldsAsync(() => client.Session.SafeFor == atFirst, Hang.Limit, static () => "the deadline has not moved", Cancellation);
+        }
+
+        await enough.Task.WaitAsync(Hang.Limit, Cancellation);
 
         // One comes in each fifth of the timeout, and the deadline lies a quarter of it before its end.
         Assert.False(lost.IsCancellationRequested);
-        Assert.True(Stopwatch.GetElapsedTime(start) > atFirst, "The first deadline has not passed yet.");
+        Assert.True(time.GetElapsedTime(start) > atFirst, "The first deadline has not passed yet.");
         Assert.InRange(client.Session.SafeFor, TimeSpan.FromMilliseconds(1), client.Session.Timeout * 0.75);
     }
 
     [Fact]
     public async Task A_call_without_a_connection_fails_in_time_and_says_what_was_tried()
     {
-        await using CoordinationClient client = CoordinationClient.Create(_proxy.ConnectionString, o => o.OperationTimeout = TimeSpan.FromMilliseconds(500));
+        var clock = new ClientClock();
+        await using CoordinationClient client = TestClient.Create(_proxy.ConnectionString, static o => o.OperationTimeout = ClientInternals.Instant, clock);
         _proxy.RefusesConnections = true;
+        Task reading = client.TryGetAsync("/x", Cancellation).AsTask();
+        await client.WaitForProblemAsync(_proxy.ConnectionString);
 
-        var error = await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await client.TryGetAsync("/x", Cancellation));
+        var error = await Assert.ThrowsAsync<ConnectionUnavailableException>(() => clock.AdvanceUntilAsync(reading, ClientInternals.Instant));
 
         Assert.Contains(_proxy.ConnectionString, error.Message, StringComparison.Ordinal);
     }
@@ -312,14 +328,20 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => deletion);
 
-        await Eventually.HoldsAsync(async () => await server.CountWatchesAsync() == 0, Patience, () => "the server still holds watches");
+        await Eventually.HoldsAsync(async () => await server.CountWatchesAsync() == 0, Hang.Limit, () => "the server still holds watches");
     }
 
-    private async Task<CoordinationClient> ConnectAsync(TimeSpan sessionTimeout)
+    private async Task<CoordinationClient> ConnectAsync(TimeSpan sessionTimeout, ClientClock? clock = null)
     {
-        var client = CoordinationClient.Create(_proxy.ConnectionString, o => o.SessionTimeout = sessionTimeout);
+        var client = server.ClientOf(_proxy.ConnectionString, o => o.SessionTimeout = sessionTimeout, clock);
         await client.ConnectAsync(Cancellation);
         return client;
+    }
+
+    private void Advance(TimeSpan time)
+    {
+        _clock?.Advance(time);
+        server.Advance(time);
     }
 
     private static CreateOptions Protected => new() { Kind = CreateKind.EphemeralSequential, SurviveLostReply = true };

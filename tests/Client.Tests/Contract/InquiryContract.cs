@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -74,7 +75,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
         string root = Guid.NewGuid().ToString("N");
         var options = new CoordinationOptions { ConnectionString = server.ConnectionString, DefaultAccess = DefaultAccess.CreatorAndReaders };
         options.Credentials.Add(CoordinationCredential.Digest("ann", "p"));
-        await using var client = new CoordinationClient(options, new()
+        await using var client = server.ClientFrom(options, new()
         {
             ChooseAccess = path => path.Value.StartsWith($"/{root}/open", StringComparison.Ordinal) ? Acl.Open : null,
         });
@@ -100,7 +101,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     [Fact]
     public async Task A_list_that_names_its_creator_takes_credentials_and_the_refusal_says_so()
     {
-        await using var client = CoordinationClient.Create(server.ConnectionString, static o => o.DefaultAccess = DefaultAccess.Creator);
+        await using var client = server.ClientOf(server.ConnectionString, static o => o.DefaultAccess = DefaultAccess.Creator);
 
         var error = await Assert.ThrowsAsync<CoordinationException>(
             async () => await client.CreateAsync("/" + Guid.NewGuid().ToString("N"), cancellationToken: Cancellation));
@@ -118,7 +119,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
         SessionInfo session = old.Session;
 
         SessionTicket ticket = (await old.DetachAsync())!;
-        await using var next = new CoordinationClient(new() { ConnectionString = server.ConnectionString }, new() { Resume = ticket });
+        await using var next = server.ClientFrom(new() { ConnectionString = server.ConnectionString }, new() { Resume = ticket });
         SessionInfo resumed = await next.ConnectAsync(Cancellation);
         using (next.HoldSession())
             await next.SetAsync(path, default, cancellationToken: Cancellation);
@@ -133,10 +134,16 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     [Fact]
     public async Task A_session_that_somebody_relies_on_is_not_detached()
     {
-        await using CoordinationClient client = server.Connect();
+        ClientClock? clock = server.NewClock();
+        await using CoordinationClient client = server.Connect(clock: clock);
         SessionInfo session = await client.ConnectAsync(Cancellation);
         using (client.HoldSession())
-            await Assert.ThrowsAsync<InvalidOperationException>(async () => await client.DetachAsync());
+        {
+            Task detaching = client.DetachAsync().AsTask();
+            if (clock is not null)
+                await clock.ElapseAsync(TimeSpan.FromSeconds(2));
+            await Assert.ThrowsAsync<InvalidOperationException>(() => detaching);
+        }
 
         Assert.False(session.Lost.IsCancellationRequested);
         Assert.Equal(session.Id, (await client.DetachAsync())!.Id);
@@ -159,13 +166,13 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     [Fact]
     public async Task Without_a_server_there_is_nothing_to_detach_and_nothing_to_wait_for()
     {
-        await using CoordinationClient client = CoordinationClient.Create("127.0.0.1:1");
+        await using CoordinationClient client = server.ClientOf("127.0.0.1:1");
         using var impatient = new CancellationTokenSource();
         ValueTask<Znode> create = client.CreateAsync("/nowhere", default, new() { SurviveLostReply = true }, impatient.Token);
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await create);
 
-        Assert.Null(await client.DetachAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30), Cancellation));
+        Assert.Null(await client.DetachAsync().AsTask().WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Fact]
@@ -176,7 +183,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
         SessionTicket ticket = old.ExportSession()!;
         await old.DisposeAsync();
 
-        await using var next = new CoordinationClient(new() { ConnectionString = server.ConnectionString }, new() { Resume = ticket });
+        await using var next = server.ClientFrom(new() { ConnectionString = server.ConnectionString }, new() { Resume = ticket });
         SessionInfo session = await next.ConnectAsync(Cancellation);
 
         Assert.Null(old.ExportSession());

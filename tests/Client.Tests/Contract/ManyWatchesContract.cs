@@ -13,7 +13,6 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
     private const int MaxFrame = 0xFFFFF;
 
     private static readonly int Watches = ProofScale.Of(2_000, 4_000, 10_000);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly ConcurrentDictionary<string, int> _events = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<int> _setWatches = new();
@@ -25,7 +24,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
     {
         await using CoordinationClient writer = server.Connect(TimeSpan.FromSeconds(30));
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(30));
+        await using var client = server.ClientOf(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(30));
         ZnodePath root = "/" + Guid.NewGuid().ToString("N");
         await writer.CreateAsync(root, cancellationToken: Cancellation);
 
@@ -74,7 +73,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
 
     private static Task AllAsync(Watched[] watched, Func<Watched, bool> condition, string what) => Eventually.HoldsAsync(
         () => Array.TrueForAll(watched, one => condition(one)),
-        Patience,
+        Hang.Limit,
         () => $"{watched.Count(one => !condition(one))} of {watched.Length} are not {what}",
         Cancellation);
 

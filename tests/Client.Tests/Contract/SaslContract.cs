@@ -1,9 +1,10 @@
-using System.Collections.Concurrent;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -13,13 +14,16 @@ public abstract class SaslContract
     public const string AlicePassword = "alice's \"sécret\", 1";
     public const string BobPassword = "bob-secret";
 
-    protected static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SessionTimeout = TimeSpan.FromMinutes(1);
 
     private readonly string _root = $"/{Guid.NewGuid():N}";
 
     protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     protected abstract string Server { get; }
+
+    /// <summary>The clients' clock: real time if the server needs heartbeats, or null for a stopped clock.</summary>
+    protected virtual TimeProvider? Clock => TimeProvider.System;
 
     /// <summary>The part of an identity after the user name.</summary>
     protected virtual string Realm => "";
@@ -67,12 +71,12 @@ public abstract class SaslContract
     [Fact]
     public async Task Lost_session_is_closed_and_the_next_one_is_authenticated()
     {
-        var clock = new LeapingClock();
-        await using CoordinationClient client = NewClient(Alice, new() { Clock = clock });
+        var clock = new ClientClock();
+        await using CoordinationClient client = NewClient(Alice, clock: clock);
         await client.CreateAsync(_root, options: new() { Kind = CreateKind.Ephemeral }, cancellationToken: Cancellation);
         long first = client.Session.Id;
 
-        clock.Leap(2 * Limit);
+        clock.Advance(2 * SessionTimeout);
 
         Assert.Null(await client.ExistsAsync(_root, Cancellation));
         Assert.NotEqual(first, client.Session.Id);
@@ -85,13 +89,14 @@ public abstract class SaslContract
     public async Task Wrong_credentials_close_the_client_after_one_attempt(string user)
     {
         const string Password = "wrong-secret";
-        ConcurrentQueue<string> log = [];
+        var logger = new FakeLogger();
         await using FaultProxy proxy = FaultProxy.Start(Server);
-        await using CoordinationClient client = NewClient(Login(user, Password), new() { Logger = new LineLogger(log.Enqueue) }, proxy.ConnectionString);
+        await using CoordinationClient client = NewClient(Login(user, Password), new() { Logger = logger }, proxy.ConnectionString);
 
         var call = await Assert.ThrowsAsync<AuthenticationFailedException>(async () => await client.ExistsAsync("/", Cancellation));
         var connect = await Assert.ThrowsAsync<AuthenticationFailedException>(async () => await client.ConnectAsync(Cancellation));
         await client.DisposeAsync();
+        string[] log = [.. logger.Collector.GetSnapshot().Select(static record => record.Message)];
 
         Assert.StartsWith($"SASL authentication with {proxy.ConnectionString} failed", call.Message, StringComparison.Ordinal);
         Assert.Equal(call.Message, connect.Message);
@@ -114,7 +119,7 @@ public abstract class SaslContract
     [Fact]
     public async Task Server_without_sasl_is_named_as_the_cause()
     {
-        await using EmbeddedServer open = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using EmbeddedServer open = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         await using CoordinationClient client = NewClient(Alice, server: open.ConnectionString);
 
         var error = await Assert.ThrowsAsync<AuthenticationFailedException>(async () => await client.ConnectAsync(Cancellation));
@@ -141,7 +146,7 @@ public abstract class SaslContract
         await using (await first.CreateLock(_root).AcquireAsync(cancellationToken: Cancellation))
             Assert.Null(await second.CreateLock(_root).TryAcquireAsync(TimeSpan.Zero, Cancellation));
 
-        await using var handle = await second.CreateLock(_root).TryAcquireAsync(Limit, Cancellation);
+        await using var handle = await second.CreateLock(_root).TryAcquireAsync(Hang.Limit, Cancellation);
         Assert.NotNull(handle);
     }
 
@@ -160,7 +165,7 @@ public abstract class SaslContract
         // Loading blocks its thread.
         Task<ConfigurationRoot> LoadAsync(SaslOptions sasl) => Task.Factory.StartNew(
             () => (ConfigurationRoot)new ConfigurationBuilder()
-                .AddCoordination(Server, _root, source => (source.Sasl, source.ConnectTimeout) = (sasl, Limit))
+                .AddCoordination(Server, _root, source => (source.Sasl, source.ConnectTimeout) = (sasl, Hang.Limit))
                 .Build(),
             Cancellation,
             TaskCreationOptions.LongRunning,
@@ -170,15 +175,17 @@ public abstract class SaslContract
     protected virtual SaslOptions Login(string user, string password) =>
         new() { Mechanism = SaslMechanism.DigestMd5, UserName = user, Password = password };
 
-    protected CoordinationClient NewClient(SaslOptions sasl, CoordinationClientServices? services = null, string? server = null) => new(
+    protected CoordinationClient NewClient(
+        SaslOptions sasl, CoordinationClientServices? services = null, string? server = null, TimeProvider? clock = null) => TestClient.From(
         new()
         {
             ConnectionString = server ?? Server,
             Sasl = sasl,
             DefaultAccess = DefaultAccess.Creator,
-            SessionTimeout = Limit,
-            ConnectTimeout = Limit,
-            OperationTimeout = Limit,
+            SessionTimeout = SessionTimeout,
+            ConnectTimeout = Hang.Limit,
+            OperationTimeout = Hang.Limit,
         },
-        services);
+        services,
+        clock ?? Clock);
 }

@@ -129,7 +129,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     public async Task A_reconnect_shows_suspended_and_then_the_true_state()
     {
         await using var proxy = FaultProxy.Start(server.ConnectionString);
-        await using CoordinationClient client = CoordinationClient.Create(proxy.ConnectionString, o => o.SessionTimeout = TimeSpan.FromSeconds(10));
+        await using CoordinationClient client = server.ClientOf(proxy.ConnectionString, o => o.SessionTimeout = TimeSpan.FromSeconds(10));
         await using CoordinationClient other = server.Connect();
         ZnodePath root = NewPath();
         await client.CreateAsync(root, "1"u8.ToArray(), cancellationToken: Cancellation);
@@ -199,7 +199,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
         Assert.False(waiting.IsCompleted);
         await client.DeleteAsync(path, cancellationToken: Cancellation);
 
-        await waiting.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        await waiting.WaitAsync(Hang.Limit, Cancellation);
     }
 
     [Fact]
@@ -213,7 +213,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
 
         using var views = new Recorder<ZnodeView>(stranger.Observe(path));
 
-        await Assert.ThrowsAsync<AccessDeniedException>(() => views.Completion.WaitAsync(TimeSpan.FromSeconds(30), Cancellation));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => views.Completion.WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Fact]
@@ -229,7 +229,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
         await client.DisposeAsync();
 
         await states.UntilAsync(change => change.State == SessionState.Closed);
-        await Task.WhenAll(views.Completion, changes.Completion, states.Completion).WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        await Task.WhenAll(views.Completion, changes.Completion, states.Completion).WaitAsync(Hang.Limit, Cancellation);
     }
 
     private static ZnodePath NewPath() => "/" + Guid.NewGuid().ToString("N");

@@ -83,12 +83,12 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
             + string.Join('\n', (await File.ReadAllLinesAsync(Kdc.ConfigurationFile, Cancellation)).TakeWhile(line => line != "[realms]")),
             Cancellation);
         using var environment = new NativeEnvironment([new("KRB5_CONFIG", files.Combine("krb5.conf"))]);
-        var clock = new LeapingClock();
-        await using CoordinationClient client = NewClient(Login("bob", BobPassword), new() { Clock = clock }, server.ConnectionString);
-        SessionLoop loop = (await client.OperationsAsync(Cancellation)).Loop;
-        using Socket request = await silent.AcceptSocketAsync(Cancellation).AsTask().WaitAsync(Limit, Cancellation);
+        var clock = new ClientClock();
+        await using CoordinationClient client = NewClient(Login("bob", BobPassword), server: server.ConnectionString, clock: clock);
+        await client.OperationsAsync(Cancellation);
+        using Socket request = await silent.AcceptSocketAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
 
-        loop.Post(() => clock.Leap(2 * Limit));
+        clock.Advance(2 * Hang.Limit);
 
         await ExpectProblemAsync(client, "timed out waiting for a Kerberos ticket");
     }
@@ -107,7 +107,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     {
         await client.OperationsAsync(Cancellation);
         await Eventually.HoldsAsync(
-            () => client.ConnectionProblem!.Contains(cause, StringComparison.Ordinal), Limit, () => client.ConnectionProblem!, Cancellation);
+            () => client.ConnectionProblem!.Contains(cause, StringComparison.Ordinal), Hang.Limit, () => client.ConnectionProblem!, Cancellation);
         Assert.Equal(SessionState.Connecting, client.State);
     }
 

@@ -1,18 +1,33 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The machine sleeps: clocks that count it leap, and the waits of the system go on where they were.</summary>
-public sealed class SuspendedMachineTests
+/// <summary>The I/O thread wakes for the session deadline in real time.</summary>
+[Collection(nameof(Alone))]
+public sealed class RealDeadlineTests
 {
+    [Fact]
+    public async Task Session_with_a_silent_server_is_lost_on_the_machines_clock()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.ConnectTimeout = Hang.Limit);
+        using var states = new Recorder<SessionChange>(client.SessionChanges);
+        await client.OperationsAsync(TestContext.Current.CancellationToken);
+
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 400);
+
+        await states.UntilAsync(static change => change.State == SessionState.Lost);
+    }
+
     [Fact]
     public async Task A_held_session_is_lost_soon_after_the_machine_wakes_and_not_at_the_next_heartbeat()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        var clock = new LeapingClock();
+        var clock = new ClientClock();
         await using var server = new ScriptedServer();
-        await using var client = new CoordinationClient(
-            new() { ConnectionString = server.ConnectionString, SessionTimeout = TimeSpan.FromSeconds(200) }, new() { Clock = clock });
+        await using var client = TestClient.From(
+            new() { ConnectionString = server.ConnectionString, SessionTimeout = TimeSpan.FromSeconds(200) }, clock: clock);
         using IDisposable hold = client.HoldSession();
         Task<SessionInfo> connecting = client.ConnectAsync(cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 200_000);
@@ -25,7 +40,8 @@ public sealed class SuspendedMachineTests
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);
-        clock.Leap(TimeSpan.FromSeconds(300));
+        // Like a suspension, this moves the clock but fires no timer.
+        clock.AdjustTime(clock.GetUtcNow().AddSeconds(300));
 
         // The next heartbeat is due after 40 s.
         await lost.Task.WaitAsync(TimeSpan.FromSeconds(20), cancellation);

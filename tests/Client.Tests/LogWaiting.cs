@@ -1,0 +1,17 @@
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
+
+namespace Coordination.Client.Tests;
+
+/// <summary>The client writes its log on the thread pool, so a test has to wait for a line.</summary>
+internal static class LogWaiting
+{
+    /// <summary>Returns the first message that contains the text.</summary>
+    public static async Task<string> WaitForAsync(this FakeLogger logger, string text)
+    {
+        await Eventually.HoldsAsync(() => Find() is not null, Hang.Limit, () => string.Join('\n', logger.Collector.GetSnapshot()));
+        return Find()!;
+
+        string? Find() => logger.Collector.GetSnapshot().FirstOrDefault(record => record.Message.Contains(text, StringComparison.Ordinal))?.Message;
+    }
+}
