@@ -6,6 +6,12 @@ namespace Coordination.Protocol.Tests;
 /// <summary>Generators of everything that can stand in a record, with the corners of each type over-represented.</summary>
 internal static class Generators
 {
+    /// <summary>The fixed seed, so that every run checks the same values.</summary>
+    public static readonly Rnd Seed = new(1);
+
+    /// <summary>Settings that check a property with this many values from <see cref="Seed"/>.</summary>
+    public static Config Runs(int count) => Config.QuickThrowOnFailure.WithMaxTest(count).WithQuietOnSuccess(true).WithReplay(Seed.Seed, Seed.Gamma);
+
     public static readonly Gen<int> Integers = Gen.OneOf(
         Gen.Elements(0, 1, -1, int.MaxValue, int.MinValue, 255, 256, 65_536, 0x7f7f7f7f),
         Gen.Choose(-1_000_000, 1_000_000));

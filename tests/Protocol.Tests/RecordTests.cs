@@ -98,7 +98,7 @@ public sealed class RecordTests
     {
         RecordCase record = RecordCases.ByName[name];
         int[] bombs = [int.MaxValue, 0x3fff_ffff, 0x00ff_ffff, int.MinValue, -2];
-        byte[] sample = record.Encoded.Sample(1, 30).MaxBy(bytes => bytes.Length)!;
+        byte[] sample = record.Encoded.Sample(1, Generators.Seed, 30).MaxBy(bytes => bytes.Length)!;
         _ = DecodesOrReports(record, sample);
 
         for (int offset = 0; offset + 4 <= sample.Length; offset++)
@@ -145,7 +145,6 @@ public sealed class RecordTests
         _ => false,
     };
 
-    /// <summary>On failure the message holds the seed with which FsCheck repeats the run.</summary>
     private static void Verify<T>(Gen<T> values, Func<T, bool> rule) =>
-        Check.One(Config.QuickThrowOnFailure.WithMaxTest(MaxTests).WithQuietOnSuccess(true), Prop.ForAll(values.ToArbitrary(), rule));
+        Check.One(Generators.Runs(MaxTests), Prop.ForAll(values.ToArbitrary(), rule));
 }

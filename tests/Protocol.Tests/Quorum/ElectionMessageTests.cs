@@ -167,5 +167,5 @@ public sealed class ElectionMessageTests
     }
 
     private static void Verify<T>(Gen<T> values, Func<T, bool> rule) =>
-        Check.One(Config.QuickThrowOnFailure.WithMaxTest(500).WithQuietOnSuccess(true), Prop.ForAll(values.ToArbitrary(), rule));
+        Check.One(Generators.Runs(500), Prop.ForAll(values.ToArbitrary(), rule));
 }

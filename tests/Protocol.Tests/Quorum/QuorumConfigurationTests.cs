@@ -158,5 +158,5 @@ public sealed class QuorumConfigurationTests
     }
 
     private static void Verify<T>(Gen<T> values, Func<T, bool> rule) =>
-        Check.One(Config.QuickThrowOnFailure.WithMaxTest(1000).WithQuietOnSuccess(true), Prop.ForAll(values.ToArbitrary(), rule));
+        Check.One(Generators.Runs(1000), Prop.ForAll(values.ToArbitrary(), rule));
 }

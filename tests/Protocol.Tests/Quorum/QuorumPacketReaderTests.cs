@@ -165,7 +165,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     private static void Verify<T>(Gen<T> values, Func<T, bool> rule) =>
-        Check.One(Config.QuickThrowOnFailure.WithMaxTest(300).WithQuietOnSuccess(true), Prop.ForAll(values.ToArbitrary(), rule));
+        Check.One(Generators.Runs(300), Prop.ForAll(values.ToArbitrary(), rule));
 
     private sealed class Piece : ReadOnlySequenceSegment<byte>
     {

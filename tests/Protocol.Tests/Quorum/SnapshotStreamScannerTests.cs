@@ -133,5 +133,5 @@ public sealed class SnapshotStreamScannerTests
     }
 
     private static void Verify<T>(Gen<T> values, Func<T, bool> rule) =>
-        Check.One(Config.QuickThrowOnFailure.WithMaxTest(300).WithQuietOnSuccess(true), Prop.ForAll(values.ToArbitrary(), rule));
+        Check.One(Generators.Runs(300), Prop.ForAll(values.ToArbitrary(), rule));
 }
