@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Text;
+using Coordination.Testing;
 
 namespace Coordination.Cli.Tests;
 
 /// <summary>A command that runs in process.</summary>
 internal sealed class RunningCommand : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-
     private readonly Capture _output = new();
     private readonly Capture _error = new();
     private readonly CancellationTokenSource _interrupt = new();
@@ -44,13 +43,13 @@ internal sealed class RunningCommand : IAsyncDisposable
             bool ended = _run.IsCompleted;
             if (Output.Contains(text, StringComparison.Ordinal) || Error.Contains(text, StringComparison.Ordinal))
                 return;
-            Assert.False(ended || waited.Elapsed > Limit, $"The command did not write '{text}'.\n{Error}\n{Output}");
+            Assert.False(ended || waited.Elapsed > Hang.Limit, $"The command did not write '{text}'.\n{Error}\n{Output}");
             await Task.Delay(10);
         }
     }
 
     /// <summary>Waits for the command to end.</summary>
-    public async Task<CommandResult> WaitAsync() => new(await _run.WaitAsync(Limit), _output.Bytes, Error);
+    public async Task<CommandResult> WaitAsync() => new(await _run.WaitAsync(Hang.Limit), _output.Bytes, Error);
 
     /// <summary>Cancels the command as Ctrl+C does, and waits for it to end.</summary>
     public async Task<CommandResult> InterruptAsync()

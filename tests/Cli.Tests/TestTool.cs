@@ -3,6 +3,7 @@ using System.Text.Json;
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Cli.Tests;
 
@@ -17,7 +18,7 @@ internal sealed class TestTool : IAsyncDisposable
     public TestTool()
     {
         Variables["HOME"] = Directory.Combine("home");
-        Variables["COORDINATION_CONNECT_TIMEOUT"] = "60s";
+        Variables["COORDINATION_CONNECT_TIMEOUT"] = $"{Hang.Limit.TotalSeconds}s";
     }
 
     /// <summary>The working directory of the commands.</summary>
@@ -35,12 +36,13 @@ internal sealed class TestTool : IAsyncDisposable
     public EmbeddedServer Server => _server ?? throw new InvalidOperationException("Use TestTool.StartAsync to get a server.");
 
     /// <summary>A client of the embedded server, to arrange and check data.</summary>
-    public CoordinationClient Client => _client ??= CoordinationClient.Create(Server.ConnectionString, static options =>
-        options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = TimeSpan.FromMinutes(1));
+    public CoordinationClient Client => _client ??= TestClient.Create(Server.ConnectionString);
 
-    /// <summary>Starts an embedded server and points <c>COORDINATION_SERVER</c> at it.</summary>
+    /// <summary>Starts an embedded server whose sessions never expire, and points <c>COORDINATION_SERVER</c> at it.</summary>
     public static async Task<TestTool> StartAsync(EmbeddedServerOptions? options = null)
     {
+        options ??= new();
+        options.TimeProvider ??= new FakeTimeProvider(DateTimeOffset.UtcNow);
         var tool = new TestTool { _server = await EmbeddedServer.StartAsync(options) };
         tool.Variables["COORDINATION_SERVER"] = tool.Server.ConnectionString;
         return tool;

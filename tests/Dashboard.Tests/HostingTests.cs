@@ -6,6 +6,7 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
 
@@ -41,7 +42,8 @@ public sealed class HostingTests
     {
         await using Site site = await Site.StartAsync(
             static options => options.ServiceKey = "billing",
-            services: static (services, servers) => services.AddKeyedCoordination("billing", options => options.ConnectionString = $"{servers}/billing"));
+            services: static (services, servers) => services
+                .AddKeyedCoordination("billing", options => options.ConnectionString = $"{servers}/billing").UseTestClock());
         await site.ViewAsync("locks");
         await site.QueueAsync("/other/locks/a", "outside");
         await site.QueueAsync("/billing/locks/b", "inside");
@@ -89,9 +91,9 @@ public sealed class HostingTests
         Assert.Equal(0, site.App.Services.GetRequiredService<ICoordinationClient>().Session.Id);
         await Eventually.HoldsAsync(
             async () => (await site.GetAsync("api/locks")).Status == HttpStatusCode.OK && await HasAsync("zk_watch_count\t1"),
-            Site.Timeout,
+            Hang.Limit,
             static () => "The scan set no watch.");
-        await Eventually.HoldsAsync(() => HasAsync("zk_watch_count\t0"), Site.Timeout, static () => "The watch is still set.");
+        await Eventually.HoldsAsync(() => HasAsync("zk_watch_count\t0"), Hang.Limit, static () => "The watch is still set.");
     }
 
     [Fact]
@@ -114,7 +116,7 @@ public sealed class HostingTests
     [Fact]
     public async Task A_view_ages_while_the_server_is_connected_but_silent()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() });
         EmbeddedLink link = server.OpenLink();
         await using Site site = await Site.StartAsync(connectionString: link.ConnectionString);
         await site.ViewAsync("locks");
@@ -137,7 +139,7 @@ public sealed class HostingTests
         });
         await site.Server.StopAsync();
         Task<(HttpStatusCode Status, string Body)> write = site.PostAsync("save", new { path = "/a", text = "" });
-        await arrived.Task.WaitAsync(Site.Timeout);
+        await arrived.Task.WaitAsync(Hang.Limit);
 
         await site.App.StopAsync();
 

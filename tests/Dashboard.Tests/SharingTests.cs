@@ -26,7 +26,7 @@ public sealed class SharingTests
 
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => shared.GetAsync())), Assert.Null);
         slow.SetResult([]);
-        await Eventually.HoldsAsync(async () => await shared.GetAsync() is not null, Site.Timeout, static () => "The read has no result.");
+        await Eventually.HoldsAsync(async () => await shared.GetAsync() is not null, Hang.Limit, static () => "The read has no result.");
         Assert.Equal(1, reads);
     }
 
@@ -40,7 +40,7 @@ public sealed class SharingTests
         Assert.Null(cache.TryGetOrAdd("second", Run, TimeSpan.FromHours(1)));
         Assert.Same(first, cache.GetOrAdd("first", Run));
         Assert.NotSame(first, cache.GetOrAdd("second", Run));
-        await Assert.ThrowsAsync<TaskCanceledException>(() => first.WaitAsync(Site.Timeout));
+        await Assert.ThrowsAsync<TaskCanceledException>(() => first.WaitAsync(Hang.Limit));
         cache.Clear();
     }
 

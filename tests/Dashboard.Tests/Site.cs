@@ -9,6 +9,7 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
 
@@ -18,14 +19,12 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>The name of a policy that every request satisfies.</summary>
     public const string Everyone = "everyone";
 
-    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
-
     private readonly EmbeddedServer? _server;
 
     private Site(WebApplication app, EmbeddedServer? server, string connectionString)
     {
         (App, _server) = (app, server);
-        Client = CoordinationClient.Create(connectionString, UseLongTimeouts);
+        Client = TestClient.Create(connectionString, UseLongTimeouts, ClockFor(server));
         Http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = new($"{app.Urls.Single()}/coordination/") };
     }
 
@@ -54,7 +53,11 @@ internal sealed class Site : IAsyncDisposable
         string? connectionString = null)
     {
         EmbeddedServer? server = connectionString is null
-            ? await EmbeddedServer.StartAsync(new() { Configure = static options => options.FourLetterWords = new HashSet<string> { "srvr", "mntr" } })
+            ? await EmbeddedServer.StartAsync(new()
+            {
+                TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow),
+                Configure = static options => options.FourLetterWords = new HashSet<string> { "srvr", "mntr" },
+            })
             : null;
         string servers = connectionString ?? server!.ConnectionString;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
@@ -63,7 +66,7 @@ internal sealed class Site : IAsyncDisposable
         {
             options.ConnectionString = servers;
             UseLongTimeouts(options);
-        });
+        }).UseTestClock(ClockFor(server));
         if (configure is not null)
             builder.Services.AddAuthorizationBuilder().AddPolicy(Everyone, static policy => policy.RequireAssertion(static _ => true));
         services?.Invoke(builder.Services, servers);
@@ -102,7 +105,7 @@ internal sealed class Site : IAsyncDisposable
     {
         JsonNode? reply = null;
         await Eventually.HoldsAsync(
-            async () => until(reply = JsonNode.Parse(await Http.GetStringAsync($"api/{view}"))!), Timeout, () => $"{view} is {reply}");
+            async () => until(reply = JsonNode.Parse(await Http.GetStringAsync($"api/{view}"))!), Hang.Limit, () => $"{view} is {reply}");
         return reply!;
     }
 
@@ -131,6 +134,9 @@ internal sealed class Site : IAsyncDisposable
             await _server.DisposeAsync();
     }
 
+    // Servers that the caller provides may run in real time, and then need heartbeats.
+    private static TimeProvider ClockFor(EmbeddedServer? server) => server is null ? TimeProvider.System : new ClientClock();
+
     private static void UseLongTimeouts(CoordinationOptions options) =>
-        options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = Timeout;
+        options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = Hang.Limit;
 }

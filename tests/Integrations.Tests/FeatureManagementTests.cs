@@ -14,8 +14,8 @@ public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixtur
     {
         const string flag = "/config/shop/FeatureManagement/NewCheckout";
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString))
-            .AddConfiguration("/config/shop", static source => source.ConnectTimeout = ServerFixture.Patience);
+        builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString)).UseTestClock()
+            .AddConfiguration("/config/shop", static source => source.ConnectTimeout = Hang.Limit);
         builder.Services.AddFeatureManagement();
         using IHost host = builder.Build();
         IVariantFeatureManager features = host.Services.GetRequiredService<IVariantFeatureManager>();
@@ -35,6 +35,6 @@ public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixtur
         await BecomesAsync(false);
 
         Task BecomesAsync(bool enabled) => Eventually.HoldsAsync(
-            async () => await features.IsEnabledAsync("NewCheckout") == enabled, ServerFixture.Patience, () => $"the flag is not {enabled}");
+            async () => await features.IsEnabledAsync("NewCheckout") == enabled, Hang.Limit, () => $"the flag is not {enabled}");
     }
 }

@@ -5,8 +5,6 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using NSubstitute;
 
 namespace Coordination.Integrations.Tests;
 
@@ -36,11 +34,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     [Fact]
     public async Task A_failed_deletion_is_logged_and_keeps_the_revocation()
     {
-        ILogger logger = Substitute.For<ILogger>();
-        logger.IsEnabled(default).ReturnsForAnyArgs(true);
-        ILoggerFactory loggers = Substitute.For<ILoggerFactory>();
-        loggers.CreateLogger("Coordination.DataProtection").Returns(logger);
-        await using ServiceProvider app = Start(configure: services => services.AddSingleton(loggers));
+        await using ServiceProvider app = Start(configure: static services => services.AddFakeLogging());
         XmlKeyManager manager = Manager(app);
         Guid key = NewRevokedKey(manager);
         await app.GetRequiredService<ICoordinationClient>().CreateAsync($"{Keys}/key-{key}/obstacle");
@@ -48,7 +42,9 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
         Assert.False(manager.DeleteKeys(static _ => true));
 
         Assert.True(Assert.Single(manager.GetAllKeys()).IsRevoked);
-        Assert.Contains(logger.ReceivedCalls(), static call => call.GetArguments().OfType<ZnodeNotEmptyException>().Any());
+        Assert.Contains(
+            app.GetFakeLogCollector().GetSnapshot(),
+            static record => record is { Category: "Coordination.DataProtection", Exception: ZnodeNotEmptyException });
     }
 
     [Fact]
@@ -112,7 +108,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
 
         Assert.True(Manager(app).DeleteKeys(static _ => true));
 
-        await lost.WaitAsync(ServerFixture.Patience);
+        await lost.WaitAsync(Hang.Limit);
         Assert.Empty(await NamesAsync(app));
     }
 
@@ -133,7 +129,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
         NewKey(Manager(running));
         await Eventually.HoldsAsync(
             () => Record.Exception(() => protector.Unprotect(cookie)) is CryptographicException,
-            ServerFixture.Patience,
+            Hang.Limit,
             static () => "the deleted key is still in use");
     }
 
@@ -156,7 +152,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     {
         var services = new ServiceCollection();
         services.AddLogging();
-        services.AddCoordination(ServerFixture.Options((server ?? fixture.Server.ConnectionString) + _chroot)).PersistDataProtectionKeys();
+        services.AddCoordination(ServerFixture.Options((server ?? fixture.Server.ConnectionString) + _chroot)).UseTestClock().PersistDataProtectionKeys();
         configure?.Invoke(services);
         return services.BuildServiceProvider();
     }

@@ -20,7 +20,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
         Runs secondRuns = second.Services.GetRequiredService<Runs>();
         ILeaderLatch latch = second.Services.GetRequiredService<QuartzLeader>().Latch;
         await Eventually.HoldsAsync(
-            async () => (await latch.GetParticipantsAsync()).Count == 2, ServerFixture.Patience, static () => "the second has not joined");
+            async () => (await latch.GetParticipantsAsync()).Count == 2, Hang.Limit, static () => "the second has not joined");
         await TicksAsync(firstRuns);
         Assert.Equal(0, secondRuns.Ticks);
 
@@ -39,7 +39,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
     }
 
     private static Task UntilAsync(Func<bool> condition) =>
-        Eventually.HoldsAsync(condition, ServerFixture.Patience, static () => "the jobs did not reach the expected state");
+        Eventually.HoldsAsync(condition, Hang.Limit, static () => "the jobs did not reach the expected state");
 
     private static Task TicksAsync(Runs runs)
     {
@@ -57,7 +57,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
             quartz.ScheduleJob<LongJob>(static trigger => trigger.WithIdentity("long").StartNow());
         });
         builder.Services.AddQuartzHostedService(static options => options.AutoStart = false);
-        builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString))
+        builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString)).UseTestClock()
             .AddElectedService<QuartzLeader>("/leaders/quartz", static options => options.RestartDelay = TimeSpan.FromMilliseconds(10));
         IHost host = builder.Build();
         await host.StartAsync();

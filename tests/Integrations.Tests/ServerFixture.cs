@@ -1,24 +1,24 @@
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>One server for the tests of a class. Each test works under its own chroot.</summary>
+/// <summary>One server for the tests of a class. Its sessions never expire by themselves. Each test works under its own chroot.</summary>
 public sealed class ServerFixture : IAsyncLifetime
 {
-    /// <summary>The limit for every wait, and for sessions and requests. It is reached only if a test fails.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     public EmbeddedServer Server { get; private set; } = null!;
 
     public static string NewChroot() => $"/{Guid.NewGuid():N}";
 
+    /// <summary>Options that also suit a client in real time.</summary>
     public static Action<CoordinationOptions> Options(string connectionString) => options =>
-        (options.ConnectionString, options.SessionTimeout, options.OperationTimeout) = (connectionString, Patience, Patience);
+        (options.ConnectionString, options.SessionTimeout, options.OperationTimeout) = (connectionString, Hang.Limit, Hang.Limit);
 
-    public static CoordinationClient Connect(string connectionString) => CoordinationClient.Create(connectionString, Options(connectionString));
+    public static CoordinationClient Connect(string connectionString) => TestClient.Create(connectionString);
 
-    public async ValueTask InitializeAsync() => Server = await EmbeddedServer.StartAsync();
+    public async ValueTask InitializeAsync() => Server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() });
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
 }

@@ -85,7 +85,7 @@ public sealed class ContextTests
             Auth = "sasl",
             User = "ann",
             PasswordFile = "password",
-            ConnectTimeout = "60s",
+            ConnectTimeout = $"{Hang.Limit.TotalSeconds}s",
         });
 
         (await tool.RunAsync("ls", "--context", "secure/context.json")).Expect(ExitCodes.Usage, "ann.pem");

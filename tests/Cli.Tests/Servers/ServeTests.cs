@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Servers;
 
@@ -36,7 +37,7 @@ public sealed class ServeTests
         JsonElement listening = JsonSerializer.Deserialize<JsonElement>(
             server.Output.Split('\n').Single(static line => line.Contains("\"listening\"", StringComparison.Ordinal)));
         string address = $"127.0.0.1:{listening.GetProperty("port").GetInt32()}";
-        await using (var client = CoordinationClient.Create(address, static options => options.OperationTimeout = TimeSpan.FromMinutes(1)))
+        await using (var client = CoordinationClient.Create(address, static options => options.OperationTimeout = Hang.Limit))
             await client.CreateAsync("/a\u202eb", "\u001b[2J"u8.ToArray());
         (await tool.RunAsync("serve", "zoo.cfg", "-DclientPort=0")).Expect(ExitCodes.DirectoryLocked);
         CommandResult result = (await server.InterruptAsync()).Expect(ExitCodes.Success);

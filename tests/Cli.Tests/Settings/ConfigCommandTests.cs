@@ -40,7 +40,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         using var application = (ConfigurationRoot)await Task.Run(() => new ConfigurationBuilder().AddCoordination(
             _tool.Server.ConnectionString,
             "/apps/orders",
-            source => (source.Layout, source.ReloadDelay, source.ConnectTimeout) = (layout, TimeSpan.Zero, TimeSpan.FromMinutes(1))).Build());
+            source => (source.Layout, source.ReloadDelay, source.ConnectTimeout) = (layout, TimeSpan.Zero, Hang.Limit)).Build());
         IConfigurationRoot expected = new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(AwkwardFile))).Build();
 
         _tool.WithInput(AwkwardFile);
@@ -62,7 +62,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
             var shown = (await ConfigAsync(["get", "--json", .. options])).Json.Deserialize<Dictionary<string, string?>>()!;
             Assert.Equal(Dump(expected), Dump(new ConfigurationBuilder().AddInMemoryCollection(shown).Build()));
             await Eventually.HoldsAsync(
-                () => Dump(application).SequenceEqual(Dump(expected)), TimeSpan.FromMinutes(1), () => string.Join('\n', Dump(application)));
+                () => Dump(application).SequenceEqual(Dump(expected)), Hang.Limit, () => string.Join('\n', Dump(application)));
         }
     }
 
@@ -142,13 +142,13 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         proxy.Filter = frame =>
         {
             if (frame.Direction == FrameDirection.ToServer && frame.Body.Span.IndexOf("new value"u8) >= 0 && committing.TrySetResult())
-                edited.Wait(TimeSpan.FromMinutes(1));
+                edited.Wait(Hang.Limit);
             return FrameVerdict.Forward;
         };
         RunningCommand import = _tool.WithInput("""{"Same": 1, "Section": {"Key": "new value"}}""")
             .Start("config", "import", "-", "--prune", "--server", proxy.ConnectionString);
 
-        await committing.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await committing.Task.WaitAsync(Hang.Limit);
         await ConfigAsync("set", key, value);
         edited.Set();
 

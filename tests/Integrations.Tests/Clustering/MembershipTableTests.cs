@@ -3,6 +3,7 @@ using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Newtonsoft.Json;
@@ -216,7 +217,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
         {
             Task lost = link.LoseNextReplyAsync();
             await write();
-            await lost.WaitAsync(ServerFixture.Patience);
+            await lost.WaitAsync(Hang.Limit);
         }
     }
 

@@ -42,7 +42,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
         ICoordinationBuilder builder = key is null
             ? services.AddCoordination(ServerFixture.Options(ConnectionString))
             : services.AddKeyedCoordination(key, ServerFixture.Options(ConnectionString));
-        builder.AddLocks("/mutexes").AddDistributedLockAdapter();
+        builder.UseTestClock().AddLocks("/mutexes").AddDistributedLockAdapter();
         await using ServiceProvider provider = services.BuildServiceProvider();
         var recipes = provider.GetRequiredKeyedService<Recipes.IDistributedLockProvider>(key);
 
@@ -115,7 +115,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
         Assert.Null(await Second.TryAcquireLockAsync("a", TimeSpan.FromMilliseconds(50)));
         Assert.False(disposing.IsCompleted);
         link.Restore();
-        await disposing.WaitAsync(ServerFixture.Patience);
+        await disposing.WaitAsync(Hang.Limit);
         await using IDistributedSynchronizationHandle next = await Second.AcquireLockAsync("a", TimeSpan.Zero);
     }
 
@@ -125,7 +125,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     {
         await Task.Run(Abandon);
 
-        await Eventually.HoldsAsync(IsFreeAsync, ServerFixture.Patience, static () => "the lock is still held");
+        await Eventually.HoldsAsync(IsFreeAsync, Hang.Limit, static () => "the lock is still held");
 
         [MethodImpl(MethodImplOptions.NoInlining)]
         void Abandon() => Assert.NotNull(First.AcquireLock("a"));

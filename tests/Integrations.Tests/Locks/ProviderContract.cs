@@ -11,7 +11,6 @@ namespace Coordination.Integrations.Tests.Locks;
 public abstract class ProviderContract<TProvider>
     where TProvider : class, IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
-    private static readonly TimeSpan Patience = ServerFixture.Patience;
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(5);
 
     public static TheoryData<PrimitiveKind> Kinds => [.. Enum.GetValues<PrimitiveKind>()];
@@ -60,7 +59,7 @@ public abstract class ProviderContract<TProvider>
 
         await held.DisposeAsync();
 
-        await using IDistributedSynchronizationHandle next = await waiting.WaitAsync(Patience, Token);
+        await using IDistributedSynchronizationHandle next = await waiting.WaitAsync(Hang.Limit, Token);
     }
 
     [Theory]
@@ -102,7 +101,7 @@ public abstract class ProviderContract<TProvider>
 
         await RevokeFirstAsync();
 
-        await Eventually.HoldsAsync(() => lost.IsCancellationRequested, Patience, static () => "the token is not canceled", Token);
+        await Eventually.HoldsAsync(() => lost.IsCancellationRequested, Hang.Limit, static () => "the token is not canceled", Token);
     }
 
     [Theory]
@@ -118,10 +117,10 @@ public abstract class ProviderContract<TProvider>
 
         await source.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience, Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Hang.Limit, Token));
         Assert.True(waiting.IsCanceled);
         await held.DisposeAsync();
-        await using IDistributedSynchronizationHandle again = await blocker.AcquireAsync(Patience, Token);
+        await using IDistributedSynchronizationHandle again = await blocker.AcquireAsync(Hang.Limit, Token);
     }
 
     [Theory]
@@ -162,8 +161,8 @@ public abstract class ProviderContract<TProvider>
         var primitive = Primitive.Of(First, kind, "a");
         TaskScheduler exclusive = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
 
-        await Task.Factory.StartNew(UseInBlockedContext, Token, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(Patience, Token);
-        await Task.Factory.StartNew(Use, Token, TaskCreationOptions.None, exclusive).WaitAsync(Patience, Token);
+        await Task.Factory.StartNew(UseInBlockedContext, Token, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(Hang.Limit, Token);
+        await Task.Factory.StartNew(Use, Token, TaskCreationOptions.None, exclusive).WaitAsync(Hang.Limit, Token);
 
         void UseInBlockedContext()
         {
@@ -174,7 +173,7 @@ public abstract class ProviderContract<TProvider>
         void Use()
         {
             primitive.Acquire(null, default).Dispose();
-            using IDistributedSynchronizationHandle? handle = primitive.TryAcquire(Patience, default);
+            using IDistributedSynchronizationHandle? handle = primitive.TryAcquire(Hang.Limit, default);
             Assert.NotNull(handle);
             Assert.Throws<TimeoutException>(() => Primitive.Excluding(First, kind, "a").Acquire(Brief, default));
         }
@@ -215,11 +214,11 @@ public abstract class ProviderContract<TProvider>
 
         Task<IDistributedSynchronizationHandle> writer = Second.AcquireWriteLockAsync("a", null, Token).AsTask();
 
-        await Eventually.HoldsAsync(ReaderIsRejectedAsync, Patience, static () => "new readers overtake the writer", Token);
+        await Eventually.HoldsAsync(ReaderIsRejectedAsync, Hang.Limit, static () => "new readers overtake the writer", Token);
         await first.DisposeAsync();
         Assert.False(writer.IsCompleted);
         await second.DisposeAsync();
-        await using IDistributedSynchronizationHandle writing = await writer.WaitAsync(Patience, Token);
+        await using IDistributedSynchronizationHandle writing = await writer.WaitAsync(Hang.Limit, Token);
 
         async Task<bool> ReaderIsRejectedAsync()
         {

@@ -75,7 +75,7 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
         settings["Orleans:Clustering:ProviderType"] = "Coordination";
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddInMemoryCollection(settings);
-        builder.Services.ConfigureAll<CoordinationOptions>(static options => options.OperationTimeout = ServerFixture.Patience);
+        builder.Services.ConfigureAll<CoordinationOptions>(static options => options.OperationTimeout = Hang.Limit);
         builder.UseOrleansClient(static client => client
             .Configure<GatewayOptions>(static options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(1))
             .Configure<ClientMessagingOptions>(static options => options.ResponseTimeout = TimeSpan.FromSeconds(5)));
@@ -122,8 +122,8 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
             [
                 Path.Combine(AppContext.BaseDirectory, "Coordination.OrleansSilo.dll"),
                 $"--Coordination:ConnectionString={fixture.Server.ConnectionString}",
-                $"--Coordination:OperationTimeout={ServerFixture.Patience}",
-                $"--Coordination:SessionTimeout={ServerFixture.Patience}",
+                $"--Coordination:OperationTimeout={Hang.Limit}",
+                $"--Coordination:SessionTimeout={Hang.Limit}",
                 $"--Orleans:Name={name}",
                 "--Orleans:ClusterId=shop",
                 $"--SiloPort={LoopbackPort.Free()}",

@@ -47,7 +47,7 @@ public sealed class RedisContractTests(RedisContractTests.RedisFixture redis)
 
             int port = LoopbackPort.Free();
             _server = RunningProcess.Start(Peers.RedisServer, ["--bind", "127.0.0.1", "--port", $"{port}", "--save", ""]);
-            await _server.WaitForTextAsync("Ready to accept connections", ServerFixture.Patience);
+            await _server.WaitForTextAsync("Ready to accept connections", Hang.Limit);
             for (int i = 0; i < 2; i++)
             {
                 Connections.Add(await ConnectionMultiplexer.ConnectAsync(

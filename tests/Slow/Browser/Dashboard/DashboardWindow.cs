@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Coordination.Dashboard.Tests;
+using Coordination.Testing;
 using Microsoft.Playwright;
 
 namespace Coordination.Browser.Tests.Dashboard;
@@ -12,7 +13,7 @@ internal sealed class DashboardWindow : IAsyncDisposable
     private DashboardWindow(IPage page)
     {
         Page = page;
-        page.SetDefaultTimeout((float)Site.Timeout.TotalMilliseconds);
+        page.SetDefaultTimeout((float)Hang.Limit.TotalMilliseconds);
         page.PageError += (_, error) => _errors.Enqueue(error);
         page.Console += (_, message) =>
         {
@@ -40,7 +41,7 @@ internal sealed class DashboardWindow : IAsyncDisposable
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     public Task ShowsAsync(string text, string selector = "#content") =>
-        Assertions.Expect(Page.Locator(selector)).ToContainTextAsync(text, new() { Timeout = (float)Site.Timeout.TotalMilliseconds });
+        Assertions.Expect(Page.Locator(selector)).ToContainTextAsync(text, new() { Timeout = (float)Hang.Limit.TotalMilliseconds });
 
     public async Task AssertFitsAsync() => Assert.True(
         await Page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"), $"{Page.Url} is wider than the window.");
