@@ -15,14 +15,15 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
     public async Task Answer_that_arrives_after_the_attempt_timed_out_is_used()
     {
         var clock = new ClientClock();
-        var logger = new FakeLogger();
+        using var timedOut = new ManualResetEventSlim();
+        var logger = new FakeLogger(line => SetIfUnreachable(line, timedOut));
         int lookups = 0;
         HostResolver resolver = new(_ =>
         {
             if (Interlocked.Increment(ref lookups) > 1)
                 throw new SocketException((int)SocketError.TryAgain);
             clock.Advance(TimeSpan.FromSeconds(1));
-            logger.WaitForAsync("Cannot connect to any server").GetAwaiter().GetResult();
+            timedOut.Wait(Hang.Limit, CancellationToken.None);
             return [IPAddress.Loopback];
         });
         await using CoordinationClient client = TestClient.From(
@@ -70,6 +71,12 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
     }
 
     private static string Named(string endPoint) => $"localhost:{IPEndPoint.Parse(endPoint).Port}";
+
+    private static void SetIfUnreachable(string line, ManualResetEventSlim signal)
+    {
+        if (line.Contains("Cannot connect to any server", StringComparison.Ordinal))
+            signal.Set();
+    }
 
     /// <summary>Answers the first lookup only.</summary>
     private sealed class FailingDns(bool silent) : IDisposable
