@@ -79,6 +79,8 @@ internal sealed class CommandContext(
 
     public ReplicaTime Now => clock.Now;
 
+    public TimeProvider Time => clock.Provider;
+
     public string SnapshotDirectory => $"{Path.GetFullPath(options.DataDirectory)}/{DataFileName.FormatDirectory}";
 
     public string LogDirectory => $"{Path.GetFullPath(options.DataLogDirectory ?? options.DataDirectory)}/{DataFileName.FormatDirectory}";

@@ -29,6 +29,7 @@ internal sealed class Member : IAsyncDisposable
 
     private readonly EnsembleOptions _options;
     private readonly TimeSpan _tick;
+    private readonly TimeProvider _time;
     private readonly int _maxData;
     private readonly ServerLog _log;
     private readonly LinkGate _gate;
@@ -49,6 +50,7 @@ internal sealed class Member : IAsyncDisposable
         _security = security;
         _options = options.Ensemble;
         _tick = options.TickTime;
+        _time = surroundings.Time;
 
         // Each forwarded request carries all of its client's identities, which together can exceed the size of one request.
         _maxData = Math.Max(options.MaxTransactionSize, Identities.MaxBytes);
@@ -146,6 +148,7 @@ internal sealed class Member : IAsyncDisposable
             KeepAlive = _options.ElectionKeepAlive,
             Gate = _gate,
             Security = _security,
+            Time = _time,
         },
         StatusChanged = _statusChanged,
         ObserverMasterPort = _options.ObserverMasterPort,
@@ -178,7 +181,7 @@ internal sealed class Member : IAsyncDisposable
     {
         try
         {
-            if (await loop.HandOverAsync(null, Patience) is { Successor: { } successor })
+            if (await loop.HandOverAsync(null, Patience, TimeProvider.System) is { Successor: { } successor })
                 _log.HandedOver(successor);
         }
         catch (InvalidOperationException)

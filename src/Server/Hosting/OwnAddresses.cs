@@ -54,7 +54,7 @@ internal sealed class OwnAddresses(ServerEnvironment surroundings)
 
             if (!string.Equals(reason, reported, StringComparison.Ordinal) || tries % TriesPerWarning == 0)
                 NetworkLog.LogOwnNameUnusable(_logger, host, reported = reason);
-            await Task.Delay(pause, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(pause), TimeProvider.System, cancellationToken);
         }
     }
 

@@ -17,7 +17,10 @@ internal sealed record ServerEnvironment
     /// <summary>The host's meter factory. If null, the server creates its own meter.</summary>
     public IMeterFactory? Meters { get; init; }
 
-    /// <summary>The clock.</summary>
+    /// <summary>
+    /// The clock for sessions, timestamps and failure timeouts. Retry pauses and the time limits of a stop use
+    /// <see cref="TimeProvider.System"/> instead, because they must pass while this clock stands still.
+    /// </summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Whether <see cref="Time"/> is advanced manually. Only a standalone server supports that.</summary>

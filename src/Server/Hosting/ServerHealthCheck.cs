@@ -19,7 +19,7 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
 
         try
         {
-            return Evaluate(await server.Status.GetAsync().WaitAsync(_patience, cancellationToken));
+            return Evaluate(await server.Status.GetAsync(_patience, cancellationToken));
         }
         catch (InvalidOperationException e)
         {

@@ -79,7 +79,7 @@ internal sealed class ServerHost : IAsyncDisposable
                 Member = _member?.SeamsOver(poll),
             });
             Facts = facts;
-            Backups = new BackupService(_loop, disk, storage, options);
+            Backups = new BackupService(_loop, disk, storage, options, _time);
             Status = new StatusSource(_loop, facts);
             Http = options.Admin.IsOn || options.Prometheus.IsOn ? new HttpEndpoints(facts, _loop, Status, Backups, _log, _time) : null;
             _listeners = new ServerListeners(options, surroundings, certificates, _loop, poll);
@@ -159,7 +159,7 @@ internal sealed class ServerHost : IAsyncDisposable
     public Task<T> AskAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Facts));
 
     /// <summary>Transfers leadership to another member. See <see cref="ReplicaLoop.HandOverAsync"/>.</summary>
-    public Task<HandOverOutcome> HandOverAsync(long successor) => _loop.HandOverAsync(successor, Timeout.InfiniteTimeSpan);
+    public Task<HandOverOutcome> HandOverAsync(long successor) => _loop.HandOverAsync(successor, Timeout.InfiniteTimeSpan, _time);
 
     /// <summary>Completes the requests already received, closes all connections and releases the data directory.</summary>
     /// <remarks>A second call, or a call after a kill, waits for the shutdown in progress.</remarks>
@@ -232,8 +232,7 @@ internal sealed class ServerHost : IAsyncDisposable
 
         if (_member is not null)
             await _member.HandOverAsync(_loop);
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Member.Patience);
+        using TimeLimit limit = new(Member.Patience, TimeProvider.System, cancellationToken);
         await _loop.StopAsync(limit.Token);
     }
 

@@ -36,24 +36,24 @@ internal sealed class ServerListeners : IAsyncDisposable
         int limit = DescriptorLimit.Within(options.MaxConnections, servesHttp: options.Admin.IsOn || options.Prometheus.IsOn);
         _counter = new ConnectionCounter(options.MaxConnectionsPerAddress, limit);
         if (limit != options.MaxConnections)
-            _probes = new HandshakeSlots(DescriptorLimit.Probes, TimeProvider.System) { GracePeriod = TimeSpan.Zero };
+            _probes = new HandshakeSlots(DescriptorLimit.Probes, surroundings.Time) { GracePeriod = TimeSpan.Zero };
 
         ClientTlsHandshake? tls = null;
         if (certificates is not null)
         {
             Handshakes = new HandshakeSlots(options.Tls.MaxHandshakes, surroundings.Time);
-            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, events);
+            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, events, surroundings.Time);
             if (options.Tls.Port is not null)
-                _secure = new StreamTransport(events) { AcceptHandshake = tls.AcceptAsync };
+                _secure = new StreamTransport(events, surroundings.Time) { AcceptHandshake = tls.AcceptAsync };
         }
 
         if (tls is not null && options.Tls.OnClientPort)
         {
-            _client = new StreamTransport(events) { AcceptHandshake = tls.DetectAsync };
+            _client = new StreamTransport(events, surroundings.Time) { AcceptHandshake = tls.DetectAsync };
             return;
         }
 
-        _client = new StreamTransport(events);
+        _client = new StreamTransport(events, surroundings.Time);
         _polled = poll is null ? null : new PollingTransport(poll, events);
     }
 
@@ -88,7 +88,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     /// <param name="patience">The longest wait for connections that are closing gracefully.</param>
     public async Task StopAsync(TimeSpan patience)
     {
-        using CancellationTokenSource limit = new(patience);
+        using CancellationTokenSource limit = new(patience, TimeProvider.System);
         try
         {
             await Task.WhenAll(Transports.Select(transport => transport.StopAsync(limit.Token)));

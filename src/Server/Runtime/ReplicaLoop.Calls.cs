@@ -86,11 +86,12 @@ internal sealed partial class ReplicaLoop
     /// <summary>Transfers leadership, and waits until this member serves clients again as a follower.</summary>
     /// <param name="successor">The new leader. Null selects the first follower that can take over without an election.</param>
     /// <param name="timeout">How long to wait.</param>
+    /// <param name="time">The clock for the timeout.</param>
     /// <returns>The outcome. It is empty after a timeout, if the server has stopped, or if it won the next election itself.</returns>
-    public async Task<HandOverOutcome> HandOverAsync(long? successor, TimeSpan timeout)
+    public async Task<HandOverOutcome> HandOverAsync(long? successor, TimeSpan timeout, TimeProvider time)
     {
         Task<HandOverOutcome> outcome = await CallAsync((_, _) => _member!.TransferLeadership(successor)).ConfigureAwait(false);
-        await Task.WhenAny(outcome, Faulted, _lifetime.Disposed, Task.Delay(timeout)).ConfigureAwait(false);
+        await Task.WhenAny(outcome, Faulted, _lifetime.Disposed, Task.Delay(timeout, time)).ConfigureAwait(false);
         return outcome.IsCompletedSuccessfully ? await outcome.ConfigureAwait(false) : default;
     }
 

@@ -14,7 +14,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
     private readonly StreamTransport _transport;
     private bool _wrapsStream;
 
-    public StreamTransportTests() => _transport = new StreamTransport(_events)
+    public StreamTransportTests() => _transport = new StreamTransport(_events, new FakeTimeProvider())
     {
         AcceptHandshake = (socket, remote, _) =>
         {

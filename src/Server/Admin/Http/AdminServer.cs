@@ -46,7 +46,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
         string? problem;
         try
         {
-            ServerStatus status = await source.GetAsync().WaitAsync(Timeout, context.RequestAborted);
+            ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             problem = !needsCommits ? null : _isStopping ? "The server is stopping." : status.NotReadyReason;
         }
         catch (Exception e) when (IsUnavailable(e))
@@ -77,7 +77,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
         try
         {
             // Every command waits for the shared status first, so a stuck loop collects no further work.
-            ServerStatus status = await source.GetAsync().WaitAsync(Timeout, context.RequestAborted);
+            ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             if (command.NeedsQuorum && !status.IsServing)
                 await JsonReply.SendErrorAsync(context, 200, command.Name, "This ZooKeeper instance is not currently serving requests");
             else if (command.IsProtected && await OnLoopAsync(context, Authorization(context, command)) is { } denial)
@@ -115,7 +115,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             return;
         }
 
-        SystemStatistics? disk = command.ReadsDisk ? await ReadDiskAsync().WaitAsync(Timeout, context.RequestAborted) : null;
+        SystemStatistics? disk = command.ReadsDisk ? await ReadDiskAsync().WaitAsync(Timeout, server.Time, context.RequestAborted) : null;
         if (disk?.Error is { } error)
             throw new InvalidOperationException(error);
 
@@ -134,7 +134,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     /// <summary>Posts from another thread, because the posting thread can end up running the loop and would miss its timeout.</summary>
     private Task<T> OnLoopAsync<T>(HttpContext context, Func<ClientTraffic, T> call) =>
-        Task.Run(() => loop.CallAsync((_, traffic) => call(traffic))).WaitAsync(Timeout, context.RequestAborted);
+        Task.Run(() => loop.CallAsync((_, traffic) => call(traffic))).WaitAsync(Timeout, server.Time, context.RequestAborted);
 
     /// <summary>Concurrent requests share one listing, so a disk that hangs blocks one thread.</summary>
     private Task<SystemStatistics> ReadDiskAsync()

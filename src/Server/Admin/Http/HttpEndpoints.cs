@@ -33,7 +33,7 @@ internal sealed class HttpEndpoints
         if (admin.IsOn)
         {
             _admin = new AdminServer(server, loop, status, new AdminAuthorizer(server, _log), new BackupCommands(backups, admin));
-            HttpsConnections? https = _certificates is null ? null : new(_certificates, acceptsPlainText: !admin.ForceHttps, _log);
+            HttpsConnections? https = _certificates is null ? null : new(_certificates, acceptsPlainText: !admin.ForceHttps, _log, time);
             _adminPort = new HttpPort(
                 new(admin.ListenAddress, admin.EffectivePort), admin.IdleTimeout, https, _admin.HandleAsync, _log.RequestFailed);
         }
@@ -84,7 +84,7 @@ internal sealed class HttpEndpoints
     /// <summary>Closes the ports, and aborts the requests that are still in flight after the timeout.</summary>
     public async Task StopAsync(TimeSpan timeout)
     {
-        using CancellationTokenSource limit = new(timeout);
+        using CancellationTokenSource limit = new(timeout, TimeProvider.System);
         foreach (HttpPort port in new[] { _adminPort, _metricsPort }.OfType<HttpPort>())
         {
             using (port)

@@ -14,7 +14,8 @@ namespace Coordination.Server.Admin;
 /// <param name="certificates">Provides the current certificates for each handshake.</param>
 /// <param name="acceptsPlainText">Whether a client may also speak plain HTTP.</param>
 /// <param name="log">Receives failed handshakes.</param>
-internal sealed class HttpsConnections(TlsCertificates certificates, bool acceptsPlainText, AdminLog log)
+/// <param name="time">The clock for the handshake timeout.</param>
+internal sealed class HttpsConnections(TlsCertificates certificates, bool acceptsPlainText, AdminLog log, TimeProvider time)
 {
     public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
@@ -27,7 +28,7 @@ internal sealed class HttpsConnections(TlsCertificates certificates, bool accept
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         IDuplexPipe plain = connection.Transport;
-        using CancellationTokenSource limit = new(HandshakeTimeout);
+        using CancellationTokenSource limit = new(HandshakeTimeout, time);
         try
         {
             ReadResult first = await plain.Input.ReadAsync(limit.Token);

@@ -30,7 +30,7 @@ internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
         {
             IEnumerable<Metric> metrics = faulted.IsCompleted
                 ? [new NumberMetric("unrecoverable_error_count", 1, NumberKind.Counter)]
-                : (await source.GetAsync().WaitAsync(AdminServer.Timeout, context.RequestAborted)).Metrics.AsEnumerable();
+                : (await source.GetAsync(AdminServer.Timeout, context.RequestAborted)).Metrics.AsEnumerable();
             await HttpPort.SendTextAsync(context, 200, Format(metrics.Concat(ProcessMetrics())), "text/plain; version=0.0.4; charset=utf-8");
         }
         catch (Exception e) when (AdminServer.IsUnavailable(e))

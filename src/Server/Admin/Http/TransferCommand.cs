@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Coordination.Protocol;
 using Coordination.Server.Runtime;
@@ -64,8 +63,8 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
                 return null;
         }
 
-        HandOverOutcome outcome = await Task.Run(() => loop.HandOverAsync(target, Limit), cancellationToken)
-            .WaitAsync(Limit * 2, cancellationToken);
+        HandOverOutcome outcome = await Task.Run(() => loop.HandOverAsync(target, Limit, server.Time), cancellationToken)
+            .WaitAsync(Limit * 2, server.Time, cancellationToken);
         return outcome switch
         {
             { Successor: { } successor } when target is null || successor == target => null,
@@ -78,10 +77,12 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 
     private async Task<bool> WaitUntilLeadingAsync(CancellationToken cancellationToken)
     {
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < Limit; await Task.Delay(PollInterval, cancellationToken))
+        long start = server.Time.GetTimestamp();
+        while (server.Time.GetElapsedTime(start) < Limit)
         {
             if (await OnLoopAsync(() => server.IsServing && server.Ensemble!.MayPropose, cancellationToken))
                 return true;
+            await Task.Delay(PollInterval, TimeProvider.System, cancellationToken);
         }
 
         return false;
@@ -95,7 +96,7 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 
     /// <summary>Posts from another thread, because the posting thread can end up running the loop and would miss its timeout.</summary>
     private Task<T> OnLoopAsync<T>(Func<T> call, CancellationToken cancellationToken) =>
-        Task.Run(() => loop.CallAsync((_, _) => call()), cancellationToken).WaitAsync(AdminServer.Timeout, cancellationToken);
+        Task.Run(() => loop.CallAsync((_, _) => call()), cancellationToken).WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);
 
     private sealed record View(long Own, long? Leader, QuorumConfiguration Members);
 }

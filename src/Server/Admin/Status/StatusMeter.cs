@@ -99,7 +99,7 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
     {
         try
         {
-            return source.GetAsync().WaitAsync(Timeout).GetAwaiter().GetResult();
+            return source.GetAsync(Timeout, CancellationToken.None).GetAwaiter().GetResult();
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {

@@ -26,4 +26,9 @@ internal sealed class StatusSource(ReplicaLoop loop, CommandContext server)
             }));
         }
     }
+
+    /// <summary>Waits for the status until a timeout passes on the server's clock.</summary>
+    /// <exception cref="TimeoutException">The event loop did not respond in time.</exception>
+    public Task<ServerStatus> GetAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        GetAsync().WaitAsync(timeout, server.Time, cancellationToken);
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Coordination.Protocol;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network.Ensemble;
 
@@ -68,7 +69,7 @@ internal sealed partial class ElectionTransport
 
     private async Task LookAgainAsync(long server, TimeSpan pause)
     {
-        await Task.Delay(pause, time, _stopping.Token).ConfigureAwait(false);
+        await Task.Delay(pause, TimeProvider.System, _stopping.Token).ConfigureAwait(false);
         Apply(static (links, id) => links.LookAgain(id), server);
     }
 
@@ -114,7 +115,7 @@ internal sealed partial class ElectionTransport
             {
                 while (TryTake(server, connection, out ReadOnlyMemory<byte> message))
                 {
-                    using CancellationTokenSource limit = Limit(options.HandshakeTimeout);
+                    using TimeLimit limit = Limit(options.HandshakeTimeout);
                     await connection.Stream.WriteAsync(message, limit.Token).ConfigureAwait(false);
                 }
 
@@ -159,12 +160,7 @@ internal sealed partial class ElectionTransport
         connection.Dispose();
     }
 
-    private CancellationTokenSource Limit(TimeSpan timeout)
-    {
-        CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        limit.CancelAfter(timeout);
-        return limit;
-    }
+    private TimeLimit Limit(TimeSpan timeout) => new(timeout, time, _stopping.Token);
 
     /// <summary>Runs a task that disposal waits for. An unexpected exception stops the server.</summary>
     private void Run(Func<Task> work)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network.Ensemble;
 
@@ -119,7 +120,7 @@ internal sealed partial class ElectionTransport(ElectionTransportOptions options
                     throw new IOException($"Failed to bind to {endpoint}, the election port: {e.Message}", e);
             }
 
-            await Task.Delay(options.BindPause, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(options.BindPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -139,7 +140,7 @@ internal sealed partial class ElectionTransport(ElectionTransportOptions options
             {
                 // One failed accept must not stop the listener, or this server could never vote again (ZOOKEEPER-2836).
                 events.Refused(null, e.Message);
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, _stopping.Token).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, _stopping.Token).ConfigureAwait(false);
             }
         }
     }
@@ -150,7 +151,7 @@ internal sealed partial class ElectionTransport(ElectionTransportOptions options
         ElectionConnection? connection = null;
         try
         {
-            using CancellationTokenSource limit = Limit(options.HandshakeTimeout);
+            using TimeLimit limit = Limit(options.HandshakeTimeout);
             remote = socket.RemoteEndPoint;
             Prepare(socket, options);
             connection = Adopt(await options.Security.OpenIncomingAsync(socket, limit.Token).ConfigureAwait(false));
@@ -213,7 +214,7 @@ internal sealed partial class ElectionTransport(ElectionTransportOptions options
     {
         try
         {
-            using CancellationTokenSource limit = Limit(options.HandshakeTimeout);
+            using TimeLimit limit = Limit(options.HandshakeTimeout);
             await connection.Stream.ShutdownAsync(limit.Token).ConfigureAwait(false);
         }
         finally
@@ -228,8 +229,8 @@ internal sealed partial class ElectionTransport(ElectionTransportOptions options
         ElectionConnection? connection = null;
         try
         {
-            using CancellationTokenSource limit = Limit(options.ConnectTimeout);
-            await socket.ConnectAsync(address, limit.Token).ConfigureAwait(false);
+            using (TimeLimit connect = Limit(options.ConnectTimeout))
+                await socket.ConnectAsync(address, connect.Token).ConfigureAwait(false);
 
             // On loopback, a socket can connect to itself if nothing listens on the port.
             if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
@@ -237,7 +238,7 @@ internal sealed partial class ElectionTransport(ElectionTransportOptions options
 
             Prepare(socket, options);
             ElectionGreeting greeting = Greeting((IPEndPoint)socket.LocalEndPoint!);
-            limit.CancelAfter(options.HandshakeTimeout);
+            using TimeLimit limit = Limit(options.HandshakeTimeout);
             connection = Adopt(await options.Security.OpenOutgoingAsync(socket, server, limit.Token).ConfigureAwait(false));
             await connection.GreetAsync(greeting, limit.Token).ConfigureAwait(false);
             await options.Security.LogInAsync(connection.Stream, limit.Token).ConfigureAwait(false);

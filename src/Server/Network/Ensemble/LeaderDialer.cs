@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
@@ -15,7 +14,7 @@ internal sealed class LeaderDialer
     private const int PollMicroseconds = 50_000;
 
     private readonly object _gate = new();
-    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly long _start;
     private readonly long _number;
     private readonly long _server;
     private readonly ITransport _transport;
@@ -31,6 +30,7 @@ internal sealed class LeaderDialer
         long number, long server, IReadOnlyList<HostPort> addresses, ITransport transport, ILearnerEvents events, LearnerTransportOptions options)
     {
         (_number, _server, _transport, _events, _options) = (number, server, transport, events, options);
+        _start = options.Time.GetTimestamp();
 
         // An address that drops packets must leave time for the other addresses and for a second try.
         _timePerAddress = options.ConnectLimit / Math.Max(2, addresses.Count * 2);
@@ -38,7 +38,7 @@ internal sealed class LeaderDialer
         Continue(_failure);
     }
 
-    private bool HasTime => Stopwatch.GetElapsedTime(_start) < _options.ConnectLimit;
+    private bool HasTime => _options.Time.GetElapsedTime(_start) < _options.ConnectLimit;
 
     /// <summary>Ends the attempt.</summary>
     public void Cancel()
@@ -161,12 +161,12 @@ internal sealed class LeaderDialer
 
     private void WaitForConnect(Socket socket)
     {
-        long start = Stopwatch.GetTimestamp();
+        long start = _options.Time.GetTimestamp();
 
         // Windows reports a failed connect as an error only. Unix also reports the socket as writable.
         while (!socket.Poll(PollMicroseconds, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError))
         {
-            if (_isCanceled || !HasTime || Stopwatch.GetElapsedTime(start) >= _timePerAddress)
+            if (_isCanceled || !HasTime || _options.Time.GetElapsedTime(start) >= _timePerAddress)
                 throw new SocketException((int)SocketError.TimedOut);
         }
 

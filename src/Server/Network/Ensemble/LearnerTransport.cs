@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network.Ensemble;
 
@@ -33,7 +34,7 @@ internal sealed class LearnerTransport : IAsyncDisposable
         IPeerSecurity security = options.Security;
         if (security.IsActive)
         {
-            _transport = new StreamTransport(events)
+            _transport = new StreamTransport(events, options.Time)
             {
                 AcceptHandshake = (socket, _, stopping) => LimitAsync(limit => security.AcceptAsync(socket, limit), stopping),
                 ConnectHandshake = (dialed, stopping) => LimitAsync(limit => security.ConnectAsync(dialed.Socket, dialed.Server, limit), stopping),
@@ -41,7 +42,7 @@ internal sealed class LearnerTransport : IAsyncDisposable
         }
         else
         {
-            _transport = thread is null ? new StreamTransport(events) : new PollingTransport(thread, events, isForMembers: true);
+            _transport = thread is null ? new StreamTransport(events, options.Time) : new PollingTransport(thread, events, isForMembers: true);
         }
     }
 
@@ -102,8 +103,7 @@ internal sealed class LearnerTransport : IAsyncDisposable
 
     private async Task<SecuredStream> LimitAsync(Func<CancellationToken, Task<Stream>> handshake, CancellationToken stopping)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(_options.ConnectLimit);
+        using TimeLimit limit = new(_options.ConnectLimit, _options.Time, stopping);
         try
         {
             return new SecuredStream(await handshake(limit.Token));

@@ -15,6 +15,9 @@ internal sealed record LearnerTransportOptions
     /// <summary>The time limit for all tries together, and for one handshake: <c>connectToLearnerMasterLimit</c> or <c>initLimit</c>.</summary>
     public TimeSpan ConnectLimit { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>The clock for <see cref="ConnectLimit"/>.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Whether to enable TCP keep-alive (<c>tcpKeepAlive</c>).</summary>
     public bool KeepAlive { get; init; }
 

@@ -83,7 +83,7 @@ internal sealed class PollingTransport : ITransport
                 connection.Abort();
             _lingering.End(isPatient: !cancellationToken.IsCancellationRequested, () => _stopped.TrySetResult());
         });
-        return _stopped.Task.WaitAsync(TimeSpan.FromSeconds(5), CancellationToken.None);
+        return _stopped.Task.WaitAsync(TimeSpan.FromSeconds(5), TimeProvider.System, CancellationToken.None);
     }
 
     /// <inheritdoc/>

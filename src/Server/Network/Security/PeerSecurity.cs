@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network;
 
@@ -157,8 +158,7 @@ internal sealed class PeerSecurity : IPeerSecurity
     /// <summary>A peer that authenticates does so right after its greeting. Any other may stay silent until it receives a vote.</summary>
     private static async Task<bool> SendsSoonAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        wait.CancelAfter(OptionalSaslWait);
+        using TimeLimit wait = new(OptionalSaslWait, TimeProvider.System, cancellationToken);
         try
         {
             return await stream.FillToAsync(1, wait.Token);

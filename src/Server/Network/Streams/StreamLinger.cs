@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network;
 
@@ -17,8 +18,7 @@ internal static class StreamLinger
     /// <summary>Ends the output, then discards input until the peer closes its side or the time is up.</summary>
     public static async Task RunAsync(Socket socket, Stream stream, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Limit);
+        using TimeLimit limit = new(Limit, TimeProvider.System, cancellationToken);
         if (stream is SslStream tls)
             await SendCloseNotifyAsync(tls).WaitAsync(limit.Token);
         socket.Shutdown(SocketShutdown.Send);

@@ -17,7 +17,8 @@ internal readonly record struct SecuredStream(Stream Stream, string? Certificate
 /// receives a connection only after its handshake has succeeded.
 /// </summary>
 /// <param name="events">Receives the notifications.</param>
-internal sealed class StreamTransport(IConnectionEvents events) : ITransport
+/// <param name="time">The clock for the timeout of a probe.</param>
+internal sealed class StreamTransport(IConnectionEvents events, TimeProvider time) : ITransport
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
 
@@ -94,8 +95,7 @@ internal sealed class StreamTransport(IConnectionEvents events) : ITransport
                 socket.Blocking = true;
                 SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
                 await using Stream stream = secured.Stream;
-                using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_scope.Stopping);
-                limit.CancelAfter(ProbeTimeout);
+                using TimeLimit limit = new(ProbeTimeout, time, _scope.Stopping);
                 StreamConnection connection = new(socket, secured, remote, events);
 
                 // As the first byte of a length prefix, a letter exceeds every limit, so this connection cannot open a session.
@@ -120,9 +120,11 @@ internal sealed class StreamTransport(IConnectionEvents events) : ITransport
         _scope.Stop();
         foreach (Listener listener in _listeners)
             listener.Socket.Dispose();
-        await _scope.Drained.WaitAsync(StopLingerTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _scope.Drained.WaitAsync(StopLingerTime, TimeProvider.System, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _scope.Abort();
-        await _scope.Drained.WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _scope.Drained.WaitAsync(StopTimeout, TimeProvider.System, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <inheritdoc/>
@@ -160,13 +162,13 @@ internal sealed class StreamTransport(IConnectionEvents events) : ITransport
             events.OutOfDescriptors();
             listener.Reserve?.Release();
             do
-                await Task.Delay(PauseAfterFailure, _scope.Stopping);
+                await Task.Delay(PauseAfterFailure, TimeProvider.System, _scope.Stopping);
             while (listener.Reserve?.TryHold() == false);
         }
         catch (Exception e) when (!_scope.Stopping.IsCancellationRequested)
         {
             events.AcceptFailed(e.Message);
-            await Task.Delay(PauseAfterFailure, _scope.Stopping);
+            await Task.Delay(PauseAfterFailure, TimeProvider.System, _scope.Stopping);
         }
     }
 

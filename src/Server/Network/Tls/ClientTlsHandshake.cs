@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network;
 
@@ -12,7 +13,9 @@ namespace Coordination.Server.Network;
 /// <param name="certificates">The current certificates.</param>
 /// <param name="slots">The handshakes in progress on all client ports.</param>
 /// <param name="events">Receives the reason for each failed handshake.</param>
-internal sealed class ClientTlsHandshake(ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events)
+/// <param name="time">The clock for the timeouts.</param>
+internal sealed class ClientTlsHandshake(
+    ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events, TimeProvider time)
 {
     /// <summary>The first byte of a TLS connection. A plain-text frame cannot start with it, because it would exceed every size limit.</summary>
     private const byte HandshakeRecord = 0x16;
@@ -20,8 +23,7 @@ internal sealed class ClientTlsHandshake(ServerTlsOptions options, TlsCertificat
     /// <summary>Runs the handshake if the client starts one, and otherwise serves plain text (port unification).</summary>
     public async Task<SecuredStream> DetectAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(options.DetectionTimeout);
+        using TimeLimit limit = new(options.DetectionTimeout, time, stopping);
         return await PeekAsync(socket, limit.Token) == HandshakeRecord
             ? await AcceptAsync(socket, remote, stopping)
             : new SecuredStream(new NetworkStream(socket, ownsSocket: true));
@@ -59,8 +61,7 @@ internal sealed class ClientTlsHandshake(ServerTlsOptions options, TlsCertificat
 
     private async Task<bool> AuthenticateAsync(Socket socket, SslStream tls, IPEndPoint remote, CancellationToken stopping)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(options.HandshakeTimeout);
+        using TimeLimit limit = new(options.HandshakeTimeout, time, stopping);
         try
         {
             // A client takes a slot only after its first byte, so silent sockets cannot use up the slots.

@@ -6,7 +6,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>Runs the snapshot and restore commands, one at a time.</summary>
-internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions storage, CoordinationServerOptions options) : IBackupService
+internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions storage, CoordinationServerOptions options, TimeProvider time)
+    : IBackupService
 {
     /// <summary>A client can finish a download and send its next command before the server has closed the file.</summary>
     private static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(10);
@@ -95,7 +96,7 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
 
             try
             {
-                await running.WaitAsync(BusyTimeout, cancellationToken).ConfigureAwait(false);
+                await running.WaitAsync(BusyTimeout, time, cancellationToken).ConfigureAwait(false);
             }
             catch (TimeoutException e)
             {

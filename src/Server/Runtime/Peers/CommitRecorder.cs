@@ -10,7 +10,7 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
 
     private readonly Lock _state = new();
     private readonly Lock _writing = new();
-    private Timer? _timer;
+    private ITimer? _timer;
     private CommitRecord? _pending;
     private Guid _syncedId;
     private bool _isDisposed;
@@ -22,8 +22,10 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
         {
             if (_isDisposed)
                 return;
+            _timer ??= TimeProvider.System.CreateTimer(
+                static recorder => ((CommitRecorder)recorder!).Flush(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             if (_pending is null)
-                (_timer ??= new Timer(_ => Flush())).Change(Delay, Timeout.InfiniteTimeSpan);
+                _timer.Change(Delay, Timeout.InfiniteTimeSpan);
             _pending = record;
         }
     }

@@ -82,7 +82,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
             },
         });
         _loop = loop;
-        _clients = poll is null ? new StreamTransport(loop) : new PollingTransport(poll, loop);
+        _clients = poll is null ? new StreamTransport(loop, clock.Provider) : new PollingTransport(poll, loop);
         loop.Learners!.Start(new IPEndPoint(IPAddress.Loopback, ensemble.QuorumPortOf(sid)));
         if (_elections is not null && ensemble.Configuration is { } configuration)
         {
