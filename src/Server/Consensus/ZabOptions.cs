@@ -5,6 +5,9 @@ internal sealed record ZabOptions
 {
     public const int DefaultHistoryBytes = 8 << 20;
 
+    /// <summary>Thousands of years. Adding it to a time does not overflow.</summary>
+    private const long Unlimited = 1L << 50;
+
     /// <summary>This server's id.</summary>
     public required long Sid { get; init; }
 
@@ -26,6 +29,12 @@ internal sealed record ZabOptions
     /// another member win. 0 turns this off, and also the pause after failed attempts to follow.
     /// </summary>
     public int ElectionTimeout { get; init; }
+
+    /// <summary>
+    /// Whether a synchronized peer can be silent or slow for any time, as long as its connection is open. A server with a manual clock
+    /// sets this, so that a busy machine cannot cause an election.
+    /// </summary>
+    public bool WaitsForSilentPeers { get; init; }
 
     /// <summary>Whether this server is an observer regardless of the member list.</summary>
     public bool IsObserver { get; init; }
@@ -84,4 +93,10 @@ internal sealed record ZabOptions
     public long InitMilliseconds => (long)Tick * InitLimit;
 
     public long SyncMilliseconds => (long)Tick * SyncLimit;
+
+    /// <summary>How long a synchronized peer, or the leader's own disk, can leave something unanswered.</summary>
+    public long SilenceMilliseconds => WaitsForSilentPeers ? Unlimited : SyncMilliseconds;
+
+    /// <summary>The shortest time that a successor gets to catch up while proposals are paused.</summary>
+    public long CatchUpMilliseconds => WaitsForSilentPeers ? Unlimited : Tick;
 }

@@ -14,6 +14,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
 {
     private readonly bool _ownsDirectory;
     private readonly QuorumConfiguration _configuration;
+    private readonly EmbeddedNetwork _network;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isDisposed;
 
@@ -28,6 +29,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
 
         List<EmbeddedMember> members = [];
         Members = members;
+        _network = new EmbeddedNetwork(members, options);
         try
         {
             for (long id = 1; id <= servers + options.Observers; id++)
@@ -189,14 +191,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
                 groupOf[this[id].Id] = i;
         }
 
-        foreach (EmbeddedMember member in Members)
-        {
-            int own = groupOf.GetValueOrDefault(member.Id, -1);
-            member.Gate.Block(Members
-                .Where(other => other != member && (own < 0 || groupOf.GetValueOrDefault(other.Id, -1) != own))
-                .Select(static other => other.Id));
-        }
-
+        _network.Partition(groupOf);
         await Task.WhenAll(Members.Select(static member => member.SettleAsync())).ConfigureAwait(false);
     }
 
@@ -281,6 +276,9 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
             Directory.Delete(DataDirectory, recursive: true);
     }
 
-    private void Tell() =>
+    private void Tell(EmbeddedMember member)
+    {
+        _network.StateChanged(member);
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
 }

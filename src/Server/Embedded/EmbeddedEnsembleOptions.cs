@@ -49,6 +49,15 @@ public sealed class EmbeddedEnsembleOptions
     /// <value>1 ms to 24 days. Default: 1 min.</value>
     public TimeSpan MaxSessionTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>The clock of all members. Set it in tests to control session expiry, TTL expiry, timestamps and failure detection.</summary>
+    /// <value>
+    /// A controllable clock such as <c>FakeTimeProvider</c>, or null for the system clock. Default: null. Members elect a leader, replicate
+    /// and fail over while the clock stands still. Advancing it by the session timeout plus one <see cref="TickTime"/> in one step expires
+    /// every session and keeps the leader. A paused member is disconnected once the clock has advanced by <see cref="SyncLimit"/> ticks.
+    /// The effects are asynchronous, so wait for them.
+    /// </value>
+    public TimeProvider? TimeProvider { get; set; }
+
     /// <summary>The logger factory for the servers. Each member's log category ends with its id.</summary>
     /// <value>A logger factory, or null to disable logging. Default: null.</value>
     public ILoggerFactory? LoggerFactory { get; set; }
@@ -56,6 +65,8 @@ public sealed class EmbeddedEnsembleOptions
     /// <summary>A callback that changes other settings of a member just before each start.</summary>
     /// <value>A callback that receives the member's id and options, or null. Default: null.</value>
     public Action<long, CoordinationServerOptions>? Configure { get; set; }
+
+    internal TimeProvider? ManualTime => TimeProvider == TimeProvider.System ? null : TimeProvider;
 
     internal CoordinationServerOptions ToServerOptions(long id, string dataDirectory, string secretFile, int port)
     {

@@ -14,8 +14,9 @@ namespace Coordination.Server;
 public sealed class EmbeddedMember
 {
     private readonly EmbeddedEnsembleOptions _options;
+    private readonly TimeProvider? _time;
     private readonly string _secretFile;
-    private readonly Action _changed;
+    private readonly Action<EmbeddedMember> _changed;
     private readonly ReservedPort[] _ports;
     private readonly Lock _gate = new();
     private Task _lastOrder = Task.CompletedTask;
@@ -26,10 +27,11 @@ public sealed class EmbeddedMember
     private ThreadPause? _pause;
     private EmbeddedMemberFigures _lastFigures = new(EmbeddedMemberState.Stopped, null, 0, 0, 0);
 
-    internal EmbeddedMember(long id, string directory, string secretFile, EmbeddedEnsembleOptions options, Action changed)
+    internal EmbeddedMember(long id, string directory, string secretFile, EmbeddedEnsembleOptions options, Action<EmbeddedMember> changed)
     {
         Id = id;
         _options = options;
+        _time = options.ManualTime;
         _secretFile = secretFile;
         _changed = changed;
         DataDirectory = Path.Combine(directory, id.ToString(CultureInfo.InvariantCulture));
@@ -216,6 +218,8 @@ public sealed class EmbeddedMember
         ServerEnvironment surroundings = new()
         {
             Loggers = MemberLoggers.For(Id, _options.LoggerFactory),
+            Time = _time ?? TimeProvider.System,
+            TimeIsGiven = _time is not null,
             Gate = Gate,
             StatusChanged = (status, isServing) => See(Sight.Of(status, isServing)),
         };
@@ -241,7 +245,7 @@ public sealed class EmbeddedMember
     private void See(Sight sight)
     {
         _sight = sight;
-        _changed();
+        _changed(this);
     }
 
     /// <summary>The member's last reported state.</summary>

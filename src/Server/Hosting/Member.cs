@@ -61,7 +61,7 @@ internal sealed class Member : IAsyncDisposable
 
         // A test's clock can jump or stand still, so it cannot time the network or a pause.
         if (surroundings.TimeIsGiven)
-            Settings = Settings with { HeartbeatTimeout = 0, ElectionTimeout = 0 };
+            Settings = Settings with { HeartbeatTimeout = 0, ElectionTimeout = 0, WaitsForSilentPeers = true };
         else
             store.WaitBeforeEpoch = epoch => RestoreEpoch.WaitBefore(epoch, surroundings.Time.GetUtcNow().ToUnixTimeMilliseconds());
         _gate = surroundings.Gate;

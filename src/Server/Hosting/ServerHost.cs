@@ -256,13 +256,13 @@ internal sealed class ServerHost : IAsyncDisposable
         options.Transport == TransportKind.Polling && NativeLinux.IsEnabled;
 
     /// <summary>A clock that advances in real time, for threads that sleep.</summary>
-    private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsGiven ? new MonotonicClock(TimeProvider.System) : clock;
+    private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsGiven ? MonotonicClock.Real : clock;
 
     private static ILoopRunner RunnerOf(ILoopRunner? poll, MonotonicClock clock, bool isMember)
     {
         ILoopRunner runner = poll
             ?? (isMember ? new DedicatedThreadRunner(SleepingClock(clock)) : (ILoopRunner)new PostingThreadRunner(SleepingClock(clock)));
-        return clock.IsGiven ? new ManualTimeRunner(runner, clock) : runner;
+        return clock.IsGiven ? new ManualTimeRunner(runner, clock, isMember) : runner;
     }
 
     private async Task ListenAsync(CoordinationServerOptions options, CancellationToken cancellationToken)

@@ -148,7 +148,7 @@ internal sealed partial class Replica
 
             long next = _serving.MayPropose ? _housekeeping.NextAt : long.MaxValue;
             return Ensemble is { } ensemble
-                ? Math.Min(Math.Min(next, ensemble.NextTickAt), Math.Min(_gate.NextTickAt, _sessions.Local.NextDeadline))
+                ? Math.Min(Math.Min(next, _context.Time.FromPeer(ensemble.NextTickAt)), Math.Min(_gate.NextTickAt, _sessions.Local.NextDeadline))
                 : next;
         }
     }
@@ -159,7 +159,7 @@ internal sealed partial class Replica
         _context.Time = now;
         if (!_started)
             Start();
-        Ensemble?.BeginTurn(now.MonotonicMilliseconds);
+        Ensemble?.BeginTurn(now.PeerMilliseconds);
     }
 
     /// <summary>Input: a connection was accepted.</summary>

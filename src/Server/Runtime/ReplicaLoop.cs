@@ -133,7 +133,8 @@ internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
         _replica.BeginTurn(time);
         _traffic.BeginIteration(now, _log.WaitingBytes);
         _replica.HasRoomForSessions = _reserve.HasRoomForSessions;
-        _member?.BeginIteration(now);
+        _member?.BeginIteration(time.PeerMilliseconds);
+        _ticks.TickIfAdvanced(now);
         foreach (LoopInput input in inputs)
             Handle(input);
         _traffic.EndInputs();
@@ -142,7 +143,7 @@ internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
         if (_traffic.NextDueAt <= now)
             _traffic.CheckTime();
         _ticks.TickIfDue(now);
-        _member?.CheckTime(now);
+        _member?.CheckTime(time.PeerMilliseconds);
 
         _replica.CompleteTurn();
         if (!_flusher.Flush(_mailbox, _lifetime.IsStopping))
@@ -153,7 +154,11 @@ internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
         if (_replica.Ensemble is { } peer)
             _dependencies.Metrics.Replication.Sample(peer, time.WallMilliseconds);
         if (!_lifetime.IsStopping || !TryCompleteStop())
-            _runner.WakeAt(Math.Min(_ticks.PlanNext(), Math.Min(_traffic.NextDueAt, _member?.Peers.NextDueAt ?? _flusher.NextDueAt)));
+        {
+            long outputDueAt = _member is null ? _flusher.NextDueAt : time.FromPeer(_member.Peers.NextDueAt);
+            _runner.WakeAt(Math.Min(_ticks.PlanNext(), Math.Min(_traffic.NextDueAt, outputDueAt)));
+        }
+
         return true;
     }
 

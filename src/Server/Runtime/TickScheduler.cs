@@ -10,7 +10,9 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
     private const int MaxInterval = 1000;
 
     private readonly PauseGrace _grace = new();
+    private readonly bool _ticksBeforeInputs = clock.IsGiven && replica.Ensemble is not null;
     private long _tickedAt;
+    private long _advancedTo;
 
     /// <summary>Whether a standalone server's ticks are suspended.</summary>
     public bool IsPaused { get; set; }
@@ -30,6 +32,19 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
     }
 
     public void Start() => _tickedAt = clock.Milliseconds;
+
+    /// <summary>
+    /// Before an iteration's inputs: lets a member tick when its manual clock has moved. A follower may be reporting activity from before
+    /// the jump, which would otherwise renew a session that the jump has expired.
+    /// </summary>
+    public void TickIfAdvanced(long now)
+    {
+        if (!_ticksBeforeInputs || now == _advancedTo)
+            return;
+
+        _advancedTo = now;
+        TickIfDue(now);
+    }
 
     public void TickIfDue(long now)
     {

@@ -4,7 +4,10 @@ namespace Coordination.Server.Threading;
 /// Adapts a runner to a manual clock. No thread can sleep by such a clock, so its own timer wakes the loop. If the clock advances while
 /// the timer is being set, the timer is set again, or it might never fire.
 /// </summary>
-internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock) : ILoopRunner
+/// <param name="inner">A runner on <see cref="MonotonicClock.Real"/>.</param>
+/// <param name="clock">The manual clock.</param>
+/// <param name="isMember">Whether to wake the loop in real time too, because a deadline may be one of the consensus protocol.</param>
+internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock, bool isMember) : ILoopRunner
 {
     private Action? _time;
     private ITimer? _timer;
@@ -32,11 +35,11 @@ internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock) 
                 return;
             }
 
-            _timer!.Change(
-                monotonicMilliseconds == long.MaxValue
-                    ? Timeout.InfiniteTimeSpan
-                    : TimeSpan.FromMilliseconds(Math.Min(monotonicMilliseconds - now, int.MaxValue)),
-                Timeout.InfiniteTimeSpan);
+            bool isNever = monotonicMilliseconds == long.MaxValue;
+            long wait = isNever ? Timeout.Infinite : Math.Min(monotonicMilliseconds - now, int.MaxValue);
+            _timer!.Change(TimeSpan.FromMilliseconds(wait), Timeout.InfiniteTimeSpan);
+            if (isMember)
+                inner.WakeAt(isNever ? long.MaxValue : MonotonicClock.Real.Milliseconds + wait);
             if (clock.Milliseconds == now)
                 return;
         }

@@ -7,6 +7,9 @@ namespace Coordination.Server.Threading;
 /// <param name="isGiven">Whether a test advances the time manually.</param>
 internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
 {
+    /// <summary>Real time.</summary>
+    public static readonly MonotonicClock Real = new(TimeProvider.System);
+
     private readonly long _ticksPerMillisecond = Math.Max(1, time.TimestampFrequency / 1000);
 
     public TimeProvider Provider => time;
@@ -17,5 +20,12 @@ internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
     /// <summary>Monotonic milliseconds.</summary>
     public long Milliseconds => time.GetTimestamp() / _ticksPerMillisecond;
 
-    public ReplicaTime Now => new(Milliseconds, time.GetUtcNow().ToUnixTimeMilliseconds());
+    public ReplicaTime Now
+    {
+        get
+        {
+            long now = Milliseconds;
+            return new ReplicaTime(now, time.GetUtcNow().ToUnixTimeMilliseconds(), isGiven ? Real.Milliseconds - now : 0);
+        }
+    }
 }

@@ -43,9 +43,9 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
         if (FindSuccessor(request, Zxid.Zero) is null)
             return false;
 
-        (_request, Deadline) = (request, peer.Now + peer.Options.SyncMilliseconds);
+        (_request, Deadline) = (request, peer.Now + peer.Options.SilenceMilliseconds);
         if (skipsProbe)
-            PauseProposals(peer.Options.Tick);
+            PauseProposals(peer.Options.CatchUpMilliseconds);
         else
             broadcaster.ProposeEmptyEntry();
         return true;
@@ -60,7 +60,10 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
 
         // Later proposals wait in the same queues as the probe did, and may take as long.
         if (!phase.IsPaused && FindSuccessor(request, request.Probe) is not null)
-            PauseProposals(Math.Max(peer.Options.Tick, Math.Min(2 * (peer.Now - request.StartedAt), peer.Options.SyncMilliseconds)));
+        {
+            long estimate = Math.Min(2 * (peer.Now - request.StartedAt), peer.Options.SilenceMilliseconds);
+            PauseProposals(Math.Max(peer.Options.CatchUpMilliseconds, estimate));
+        }
         return phase.IsPaused && peer.History.Committed == peer.History.Last ? FindSuccessor(request, peer.History.Last) : null;
     }
 

@@ -218,11 +218,11 @@ internal sealed class LearnerMaster(ZabPeer peer)
             return $"its send backlog of {learner.Link.Output.Length} bytes exceeds the limit";
 
         // A learner sends nothing during a transfer, or while it waits for UPTODATE.
-        long limit = learner.Stage == LearnerStage.Active ? peer.Options.SyncMilliseconds : peer.Options.InitMilliseconds;
+        long limit = learner.Stage == LearnerStage.Active ? peer.Options.SilenceMilliseconds : peer.Options.InitMilliseconds;
         long silence = peer.Now - Math.Max(learner.HeardAt, learner.ActiveSince);
         if (learner.Stage != LearnerStage.Transferring && silence > limit)
             return $"no heartbeat for {silence} ms";
-        if (learner.Timer.Age(peer.Now) > peer.Options.SyncMilliseconds)
+        if (learner.Timer.Age(peer.Now) > peer.Options.SilenceMilliseconds)
             return $"it has not acknowledged {learner.Timer.Entry} for {learner.Timer.Age(peer.Now)} ms";
         return null;
     }

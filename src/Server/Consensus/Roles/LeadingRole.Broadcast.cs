@@ -212,7 +212,7 @@ internal sealed partial class LeadingRole
     /// </summary>
     private void YieldIfDiskStalls()
     {
-        long limit = Peer.Options.SyncMilliseconds;
+        long limit = Peer.Options.SilenceMilliseconds;
         (Zxid entry, long age) = _disks.PendingWrite;
         if (age <= limit || !_phase.OthersMayFormQuorum())
             return;

@@ -221,7 +221,7 @@ internal abstract partial class LearnerRole : Role
     // The role has changed, so this server must reconnect. A removed observer becomes a follower without a vote, as in Apache.
     private bool IsMisplaced => Peer.IsObserver != (State == PeerState.Observing);
 
-    private void RestartDeadline() => _deadline = Peer.Now + (IsServing ? Peer.Options.SyncMilliseconds : Peer.Options.InitMilliseconds);
+    private void RestartDeadline() => _deadline = Peer.Now + (IsServing ? Peer.Options.SilenceMilliseconds : Peer.Options.InitMilliseconds);
 
     private void ReceiveEpoch(int epoch)
     {
