@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
@@ -134,7 +136,10 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         }
     }
 
-    /// <summary>All listings together exceed the heap. The longest write is reported, not asserted.</summary>
+    /// <summary>
+    /// All listings together exceed the heap. A listing carries the zxid at which the server made it, so the zxids show how many listings
+    /// ran without a write in between. The longest write is reported, not asserted.
+    /// </summary>
     [Fact]
     public async Task Crowd_of_large_listings_is_served_between_writes()
     {
@@ -147,6 +152,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
             writer, Enumerable.Range(0, children).Select(static i => new MultiOperation(OpCode.Create, $"/parent/{i:d30}", [], Acl.Open)));
 
         RawClient[] readers = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => servers.ConnectAsync(leader)));
+        ConcurrentQueue<long> listedAt = new();
         Task listings = Task.WhenAll(readers.Select(ListAsync));
         TimeSpan longest = TimeSpan.Zero;
         int writes = 0;
@@ -159,13 +165,16 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         }
 
         await listings;
+        int inARow = listedAt.CountBy(static zxid => zxid).Max(static count => count.Value);
         ProofReport.Line(
             $"60 clients listed {children} children twice in {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s; "
-            + $"the longest of {writes} writes took {longest.TotalMilliseconds:F0} ms");
+            + $"the longest of {writes} writes took {longest.TotalMilliseconds:F0} ms; at most {inARow} listings ran in a row");
+        Assert.True(inARow <= readers.Length / 2, $"{inARow} listings ran without a write in between.");
         Assert.Equal(leader, await servers.ServeAsync());
 
         async Task ListAsync(RawClient reader)
         {
+            byte[] start = new byte[sizeof(int) + ReplyHeader.Size];
             byte[] piece = new byte[256 << 10];
             using (reader)
             {
@@ -173,7 +182,15 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
                 {
                     // Length, header, count and names. The bytes are discarded, so that the test stays faster than the server.
                     await reader.SendAsync(OpCode.GetChildren, new GetChildrenRequest("/parent", false));
-                    for (long left = sizeof(int) + ReplyHeader.Size + sizeof(int) + (34L * children); left > 0;)
+                    for (int filled = 0; filled < start.Length;)
+                    {
+                        int received = await reader.ReceiveAsync(start.AsMemory(filled));
+                        Assert.NotEqual(0, received);
+                        filled += received;
+                    }
+
+                    listedAt.Enqueue(BinaryPrimitives.ReadInt64BigEndian(start.AsSpan(2 * sizeof(int))));
+                    for (long left = sizeof(int) + (34L * children); left > 0;)
                     {
                         int received = await reader.ReceiveAsync(piece);
                         Assert.InRange(received, 1, left);
