@@ -1,17 +1,22 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Testing;
 
-/// <summary>Keeps what all servers of an ensemble say, with times, to be shown when a test fails.</summary>
+/// <summary>Collects the logs of all servers of an ensemble, and formats them with times for the output of a failed test.</summary>
 public sealed class MemberLog : ILoggerFactory
 {
-    private readonly ConcurrentQueue<string> _lines = new();
-    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly DateTimeOffset _start = TimeProvider.System.GetUtcNow();
+    private readonly FakeLogCollector _collector = FakeLogCollector.Create(new() { CollectRecordsForDisabledLogLevels = false });
 
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName[(categoryName.LastIndexOf('.') + 1)..]);
+    public ILogger CreateLogger(string categoryName)
+    {
+        FakeLogger logger = new(_collector, categoryName[(categoryName.LastIndexOf('.') + 1)..]);
+        logger.ControlLevel(LogLevel.Trace, enabled: false);
+        logger.ControlLevel(LogLevel.Debug, enabled: false);
+        return logger;
+    }
 
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider)
@@ -25,25 +30,9 @@ public sealed class MemberLog : ILoggerFactory
 
     /// <summary>Adds a line of the test's own.</summary>
     /// <param name="line">The line.</param>
-    public void Note(string line) => Add("test", line);
+    public void Note(string line) => CreateLogger("test").LogInformation("{Line}", line);
 
     /// <inheritdoc/>
-    public override string ToString() => string.Join('\n', _lines);
-
-    private void Add(string who, string line) =>
-        _lines.Enqueue($"{Stopwatch.GetElapsedTime(_start).TotalMilliseconds,8:0.0} {who}: {line}");
-
-    private sealed class Logger(MemberLog log, string who) : ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (IsEnabled(logLevel))
-                log.Add(who, $"{formatter(state, exception)} {exception}");
-        }
-    }
+    public override string ToString() => string.Join('\n', _collector.GetSnapshot().Select(
+        record => $"{(record.Timestamp - _start).TotalMilliseconds,8:0.0} {record.Category}: {record.Message} {record.Exception}"));
 }

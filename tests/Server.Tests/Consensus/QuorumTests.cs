@@ -220,5 +220,5 @@ public sealed class QuorumTests
     private static int Bits(IEnumerable<bool> values) => values.Index().Sum(pair => pair.Item ? 1 << pair.Index : 0);
 
     private static void Verify<T>(Gen<T> values, Func<T, bool> rule) =>
-        Check.One(Config.QuickThrowOnFailure.WithMaxTest(200).WithQuietOnSuccess(true), Prop.ForAll(values.ToArbitrary(), rule));
+        Check.One(PropertyConfig.Of(200), Prop.ForAll(values.ToArbitrary(), rule));
 }

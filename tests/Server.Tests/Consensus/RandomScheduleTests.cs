@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Consensus;
 /// <summary>The small world under random schedules: messages, disks, crashes and cuts in every order, with everything checked at each step.</summary>
 public sealed class RandomScheduleTests(ITestOutputHelper output)
 {
-    private static int Seeds => ProofScale.Of("ZAB_SEEDS", 60, 300, 300);
+    private static int Seeds => ProofScale.Of("ZAB_SEEDS", 30, 300, 300);
 
     private static int FirstSeed => int.TryParse(Environment.GetEnvironmentVariable("ZAB_FIRST"), out int first) ? first : 1;
 

@@ -2,6 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -38,22 +39,22 @@ public sealed class ActivityLogTests : IDisposable
         await using TestServer owner = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.AuditEnabled = true;
-        using var log = new LineLogger();
+        using var log = new FakeLoggerProvider();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(log));
 
         await Assert.ThrowsAnyAsync<Exception>(
             () => Server.Hosting.ServerHost.StartAsync(options, new() { Loggers = loggers }, TestContext.Current.CancellationToken));
 
-        Assert.Single(log.Lines, static line => line.Contains("operation=serverStart\tresult=failure", StringComparison.Ordinal));
+        Assert.Single(log.Lines(), static line => line.Contains("operation=serverStart\tresult=failure", StringComparison.Ordinal));
     }
 
     [Fact]
     public void A_filter_that_would_discard_audit_entries_is_reported()
     {
-        using var log = new LineLogger();
+        using var log = new FakeLoggerProvider();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(log).SetMinimumLevel(LogLevel.Warning));
         AuditLog.Open(new CoordinationServerOptions { AuditEnabled = true }, loggers);
-        Assert.StartsWith("812 ", Assert.Single(log.Lines), StringComparison.Ordinal);
+        Assert.StartsWith("812 ", Assert.Single(log.Lines()), StringComparison.Ordinal);
     }
 
     [Fact]

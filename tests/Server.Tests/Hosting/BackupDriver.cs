@@ -9,12 +9,10 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>The snapshot and restore commands on byte arrays.</summary>
 internal static class BackupDriver
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
     public static async Task<(Zxid Zxid, byte[] File)> SnapshotAsync(this ServerHost host)
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        using BackupSnapshot snapshot = await host.Backups.TakeSnapshotAsync(cancellation).WaitAsync(Limit, cancellation);
+        using BackupSnapshot snapshot = await host.Backups.TakeSnapshotAsync(cancellation).WaitAsync(Hang.Limit, cancellation);
         using MemoryStream file = new();
         await snapshot.Content.CopyToAsync(file, cancellation);
         Assert.Equal(snapshot.Length, file.Length);
@@ -25,7 +23,7 @@ internal static class BackupDriver
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using MemoryStream stream = new(file);
-        return new Zxid(await host.Backups.RestoreAsync(stream, cancellation).WaitAsync(Limit, cancellation));
+        return new Zxid(await host.Backups.RestoreAsync(stream, cancellation).WaitAsync(Hang.Limit, cancellation));
     }
 
     public static async Task<bool> OpensSessionAsync(this TestServer server)

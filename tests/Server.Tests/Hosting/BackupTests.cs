@@ -6,6 +6,7 @@ using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Sessions;
 using Coordination.Server.Storage;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -17,7 +18,7 @@ public sealed class BackupTests : IDisposable
 
     private readonly TempDirectory _directory = new();
     private readonly TempDirectory _other = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly SteppedTime _time = new();
 
     public void Dispose()
     {
@@ -119,7 +120,7 @@ public sealed class BackupTests : IDisposable
             token = next;
         }
 
-        _time.StepWallClock(TimeSpan.FromDays(-3650));
+        _time.WallClockError = TimeSpan.FromDays(-3650);
         Assert.True(await replacement.Host.RestoreAsync(file) > token);
     }
 
@@ -188,7 +189,7 @@ public sealed class BackupTests : IDisposable
         using RawClient writer = await server.ConnectAsync();
         TaskCompletionSource writing = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Task writes = Task.Run(WriteUntilDisconnectedAsync, TestContext.Current.CancellationToken);
-        await writing.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await writing.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
 
         await server.Host.RestoreAsync(file);
         await writes;
@@ -260,7 +261,7 @@ public sealed class BackupTests : IDisposable
     {
         _time.Advance(remaining + TestServer.Options(_directory.Path).TickTime);
         return Eventually.HoldsAsync(
-            server.OpensSessionAsync, TimeSpan.FromMinutes(1), static () => "the hold did not end", TestContext.Current.CancellationToken);
+            server.OpensSessionAsync, Hang.Limit, static () => "the hold did not end", TestContext.Current.CancellationToken);
     }
 
     private string[] Files() =>
@@ -275,5 +276,15 @@ public sealed class BackupTests : IDisposable
         CoordinationServerOptions options = TestServer.Options((directory ?? _directory).Path);
         configure?.Invoke(options);
         return TestServer.StartAsync(options, disk, _time);
+    }
+
+    /// <summary>A clock whose date can be wrong while its timestamps stay monotonic.</summary>
+    private sealed class SteppedTime() : FakeTimeProvider(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero))
+    {
+        public TimeSpan WallClockError { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + WallClockError;
+
+        public override long GetTimestamp() => base.GetUtcNow().Ticks;
     }
 }

@@ -7,6 +7,7 @@ using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
 using Coordination.Server.Threading;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -153,7 +154,7 @@ public sealed class CommitDelayTests
         await client.SendAsync(OpCode.Create, RawRequests.Create("/lock/again", [], CreateMode.Ephemeral));
         await Eventually.HoldsAsync(
             () => server.Host.CallAsync(static (replica, _) => replica.Statistics.Outstanding == 1),
-            TimeSpan.FromMinutes(1),
+            Hang.Limit,
             static () => "the create is not waiting");
         return client;
     }

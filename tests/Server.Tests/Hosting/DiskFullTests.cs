@@ -1,7 +1,5 @@
 using System.Net;
-using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Recipes;
 using Coordination.Server.Storage;
 using Coordination.Testing;
 
@@ -10,13 +8,11 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>A full disk costs writes, and nothing else: reads, watches and sessions go on, and writes come back by themselves.</summary>
 public sealed class DiskFullTests : IDisposable
 {
-    private static readonly DiskSpace Plenty = new(1L << 30, 1L << 32);
-    private static readonly DiskSpace Scarce = new(8L << 20, 1L << 32);
+    internal static readonly DiskSpace Plenty = new(1L << 30, 1L << 32);
+    internal static readonly DiskSpace Scarce = new(8L << 20, 1L << 32);
 
     /// <summary>By its answer our clients know that a quorum has heard of them.</summary>
     private static readonly MultiRequest Probe = new([new MultiOperation(OpCode.Check, "/", Version: -2)]);
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly TempDirectory _directory = new();
 
@@ -71,11 +67,11 @@ public sealed class DiskFullTests : IDisposable
         disk.Delay = () =>
         {
             if (Interlocked.Increment(ref syncs) == 1)
-                scarce.Wait(TimeSpan.FromSeconds(20));
+                scarce.Wait(Hang.Limit);
             return 0;
         };
         int write = await client.SendAsync(OpCode.Create, RawRequests.Create("/a", [1]));
-        await Eventually.HoldsAsync(() => Volatile.Read(ref syncs) > 0, Patience, () => "no sync");
+        await Eventually.HoldsAsync(() => Volatile.Read(ref syncs) > 0, Hang.Limit, () => "no sync");
         disk.Room = Scarce;
         await BecomesAsync(server, "405 ");
         int refused = await client.SendAsync(OpCode.Create, RawRequests.Create("/b", [1]));
@@ -113,7 +109,7 @@ public sealed class DiskFullTests : IDisposable
         using RawClient second = await server.ConnectAsync();
 
         disk.Room = new DiskSpace(3L << 20, 1L << 32);
-        await Eventually.HoldsAsync(async () => !await TakesSessionAsync(server), Patience, () => string.Join('\n', server.Log));
+        await Eventually.HoldsAsync(async () => !await TakesSessionAsync(server), Hang.Limit, () => string.Join('\n', server.Log));
         await BecomesAsync(server, "213 ");
         using RawClient again = await RawClient.ConnectAsync(server.Endpoint, 30_000, first.Session.SessionId, first.Session.Password);
         Assert.Equal(first.Session.SessionId, again.Session.SessionId);
@@ -122,35 +118,8 @@ public sealed class DiskFullTests : IDisposable
         Assert.NotNull(await second.ReadReplyAsync());
 
         disk.Room = Scarce;
-        await Eventually.HoldsAsync(() => TakesSessionAsync(server), Patience, () => string.Join('\n', server.Log));
+        await Eventually.HoldsAsync(() => TakesSessionAsync(server), Hang.Limit, () => string.Join('\n', server.Log));
         Assert.Equal(ErrorCode.Ok, (await again.CallAsync(OpCode.Multi, Probe)).Header.Error);
-    }
-
-    [Fact]
-    public async Task A_lock_is_held_on_while_the_disk_is_full()
-    {
-        FailingDisk disk = new() { Room = Plenty };
-        CoordinationServerOptions options = TestServer.Options(_directory.Path);
-        options.DiskReserve = 16 << 20;
-        options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
-        await using TestServer server = await TestServer.StartAsync(options, disk);
-        using RawClient other = await server.ConnectAsync();
-        await using CoordinationClient client = CoordinationClient.Create(
-            $"127.0.0.1:{server.Endpoint.Port}", static given => given.SessionTimeout = TimeSpan.FromSeconds(6));
-        await using IDistributedLockHandle hold = await client.CreateLock("/lock").AcquireAsync(
-            cancellationToken: TestContext.Current.CancellationToken);
-        disk.Room = Scarce;
-        await BecomesAsync(server, "405 ");
-
-        // Only heartbeats take transactions now, one in each fifth of the timeout, and without them the lock is lost a quarter of it before its end.
-        long last = await LastAsync() + 5;
-        await Eventually.HoldsAsync(
-            async () => hold.HandleLostToken.IsCancellationRequested || await LastAsync() >= last, Patience, () => string.Join('\n', server.Log));
-        Assert.True(await hold.ConfirmAsync(TestContext.Current.CancellationToken));
-        disk.Room = Plenty;
-        await BecomesAsync(server, "406 ");
-
-        async Task<long> LastAsync() => (await other.CallAsync(OpCode.Exists, new ExistsRequest("/", false))).Header.Zxid;
     }
 
     [Theory]
@@ -183,7 +152,7 @@ public sealed class DiskFullTests : IDisposable
         disk.Room = Scarce;
         await BecomesAsync(server, "405 ");
         if (purge)
-            await Eventually.HoldsAsync(() => Snapshots().Length == 1, Patience, () => string.Join('\n', Snapshots()));
+            await Eventually.HoldsAsync(() => Snapshots().Length == 1, Hang.Limit, () => string.Join('\n', Snapshots()));
         else
             Assert.Equal(before, Snapshots().Length);
     }
@@ -206,7 +175,7 @@ public sealed class DiskFullTests : IDisposable
         };
         await WriteUntilAsync("411 ");
         await Eventually.HoldsAsync(
-            () => Directory.GetFiles(_directory.Path, "tmp-*", SearchOption.AllDirectories).Length == 0, Patience, () => "A part of it stays.");
+            () => Directory.GetFiles(_directory.Path, "tmp-*", SearchOption.AllDirectories).Length == 0, Hang.Limit, () => "A part of it stays.");
 
         disk.Calling = null;
         await WriteUntilAsync("401 ");
@@ -253,7 +222,7 @@ public sealed class DiskFullTests : IDisposable
 
     private static byte[] Value(int number) => [.. Enumerable.Repeat((byte)number, 100_000)];
 
-    private static Task BecomesAsync(TestServer server, string line) =>
+    internal static Task BecomesAsync(TestServer server, string line) =>
         Eventually.HoldsAsync(
-            () => server.Log.Any(said => said.StartsWith(line, StringComparison.Ordinal)), Patience, () => string.Join('\n', server.Log));
+            () => server.Log.Any(said => said.StartsWith(line, StringComparison.Ordinal)), Hang.Limit, () => string.Join('\n', server.Log));
 }

@@ -60,7 +60,7 @@ public sealed class DurabilityTests : IDisposable
 
             Assert.Null(await client.ReadFrameAsync());
             Assert.Null(await bystander.ReadFrameAsync());
-            Assert.IsType<DiskSyncException>(await failing.Host.Faulted.WaitAsync(TimeSpan.FromSeconds(20)));
+            Assert.IsType<DiskSyncException>(await failing.Host.Faulted.WaitAsync(Hang.Limit));
         }
 
         await using TestServer server = await TestServer.StartAsync(options);
@@ -82,7 +82,7 @@ public sealed class DurabilityTests : IDisposable
             long start = Stopwatch.GetTimestamp();
             while (server.Log.Count(line => line.StartsWith("401 ", StringComparison.Ordinal)) < 6)
             {
-                Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(60), string.Join('\n', server.Log));
+                Assert.True(Stopwatch.GetElapsedTime(start) < Hang.Limit, string.Join('\n', server.Log));
                 Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/n{count}", [(byte)count])).Header.Error);
                 count++;
             }

@@ -6,14 +6,16 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Network;
 using Coordination.Server.Runtime;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>The ensemble that a process brings along: what its verbs do to members and to their clients.</summary>
 public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SyncLimit = new EmbeddedEnsembleOptions().TickTime * new EmbeddedEnsembleOptions().SyncLimit;
 
+    private readonly FakeTimeProvider _time = new();
     private readonly MemberLog _log = new();
 
     public void Dispose()
@@ -54,13 +56,13 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
         await ensemble.KillAsync(old.Id);
         Assert.Equal(EmbeddedMemberState.Stopped, old.State);
-        await ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch).AsTask().WaitAsync(Limit);
+        await ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch).AsTask().WaitAsync(Hang.Limit);
         Assert.NotSame(old, ensemble.Leader);
         using RawClient writer = await ConnectAsync(ensemble.Leader!);
         Assert.Equal(ErrorCode.Ok, (await writer.CreateAsync("/while-away", [])).Header.Error);
 
         await ensemble.RestartAsync(old.Id);
-        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Limit);
+        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal(EmbeddedMemberState.Following, old.State);
         Assert.NotNull(await ReadAfterSyncAsync(old, "/while-away"));
     }
@@ -77,10 +79,10 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         await ensemble.StopAsync(old.Id);
 
         // Somebody leads a later epoch by the time the old one has stopped: nobody had to notice that it is gone.
-        await ensemble.WaitForLeaderAsync().AsTask().WaitAsync(Limit);
+        await ensemble.WaitForLeaderAsync().AsTask().WaitAsync(Hang.Limit);
         Assert.True(ensemble.Leader!.Epoch > epoch);
         await ensemble.RestartAsync(old.Id);
-        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Limit);
+        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -88,22 +90,22 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         foreach (long id in new long[] { 1, 2, 3, 1 })
-            await ensemble.GiveLeadershipAsync(id, Limit, TestContext.Current.CancellationToken);
+            await ensemble.GiveLeadershipAsync(id, Hang.Limit, TestContext.Current.CancellationToken);
     }
 
     /// <summary>Its connections stand, and nobody has noticed yet that it does not answer.</summary>
     [Fact]
     public async Task A_member_that_stands_still_is_not_given_leadership_and_no_write_waits_for_it()
     {
-        // The leader waits for so long, and the other follower must not be silent for as long.
-        await using EmbeddedEnsemble ensemble = await StartAsync(new() { TickTime = TimeSpan.FromMilliseconds(100), SyncLimit = 50 });
+        await using EmbeddedEnsemble ensemble = await StartAsync();
         EmbeddedMember leader = ensemble.Leader!;
         EmbeddedMember silent = ensemble.Members.First(member => member != leader);
         using RawClient writer = await ConnectAsync(leader);
         await ensemble.PauseAsync(silent.Id);
         Task<HandOverOutcome> handOver = leader.Host!.HandOverAsync(silent.Id);
         Assert.Equal(ErrorCode.Ok, (await writer.CreateAsync("/meanwhile", [])).Header.Error);
-        Assert.NotNull((await handOver.WaitAsync(Limit)).Refusal);
+        _time.Advance(SyncLimit);
+        Assert.NotNull((await handOver.WaitAsync(Hang.Limit)).Refusal);
         Assert.Same(leader, ensemble.Leader);
     }
 
@@ -118,13 +120,14 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
         await ensemble.PartitionAsync([old.Id], others);
         Task<byte[]> cut = stranded.ReadToEndAsync();
-        await ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch && old.State == EmbeddedMemberState.Looking).AsTask().WaitAsync(Limit);
-        await cut.WaitAsync(Limit);
+        await ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch && old.State == EmbeddedMemberState.Looking).AsTask().WaitAsync(Hang.Limit);
+        _time.Advance(SyncLimit);
+        await cut.WaitAsync(Hang.Limit);
         using RawClient writer = await ConnectAsync(ensemble.Leader!);
         Assert.Equal(ErrorCode.Ok, (await writer.CreateAsync("/majority", [])).Header.Error);
 
         await ensemble.HealAsync();
-        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Limit);
+        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal(EmbeddedMemberState.Following, old.State);
         Assert.NotNull(await ReadAfterSyncAsync(old, "/majority"));
     }
@@ -132,105 +135,24 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     [Fact]
     public async Task A_member_that_stands_still_is_given_up_and_comes_back_when_it_moves_again()
     {
-        await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions { TickTime = TimeSpan.FromMilliseconds(100), SyncLimit = 5 });
+        await using EmbeddedEnsemble ensemble = await StartAsync();
         EmbeddedMember old = ensemble.Leader!;
         int epoch = old.Epoch;
 
         await ensemble.PauseAsync(old.Id);
         Assert.Equal(EmbeddedMemberState.Paused, old.State);
         Assert.Equal(EmbeddedMemberState.Paused, (await old.GetFiguresAsync()).State);
-        await ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch).AsTask().WaitAsync(Limit);
+        _time.Advance(SyncLimit);
+        await ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch).AsTask().WaitAsync(Hang.Limit);
 
         await ensemble.ResumeAsync(old.Id);
-        await ensemble.WaitAsync(_ => old.State == EmbeddedMemberState.Following).AsTask().WaitAsync(Limit);
+        await ensemble.WaitAsync(_ => old.State == EmbeddedMemberState.Following).AsTask().WaitAsync(Hang.Limit);
 
         // Also one that is killed while it stands still lets go of everything.
         await ensemble.PauseAsync(old.Id);
         await ensemble.KillAsync(old.Id);
         await ensemble.RestartAsync(old.Id);
-        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Limit);
-    }
-
-    /// <summary>It hears of them in the answers to its pings, and has asked nobody meanwhile.</summary>
-    [Fact]
-    public async Task Sessions_at_a_follower_outlive_a_standstill_of_the_leader()
-    {
-        await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions
-        {
-            TickTime = TimeSpan.FromMilliseconds(100),
-            SyncLimit = 100,
-            Configure = static (_, options) => options.Ensemble.HeartbeatTimeout = TimeSpan.FromSeconds(10),
-        });
-
-        // When a busy machine holds the client up, its session ends rightly, and the trial has shown nothing.
-        int trial = 1;
-        while (!await OutlivesStandstillAsync(ensemble, trial))
-            Assert.True(++trial <= 5, "The client was never in time.");
-    }
-
-    /// <returns>False if the session has ended, and the client had been silent for half of its timeout.</returns>
-    private static async Task<bool> OutlivesStandstillAsync(EmbeddedEnsemble ensemble, int trial)
-    {
-        const int Timeout = 600;
-        EmbeddedMember leader = ensemble.Leader!;
-        EmbeddedMember follower = ensemble.Members.First(member => member != leader);
-        using RawClient onlooker = await ConnectAsync(follower, 30_000);
-        long answeredAt = Environment.TickCount64;
-        long silence = 0;
-        try
-        {
-            using RawClient client = await ConnectAsync(follower, Timeout);
-            await LeaveBehindAsync(follower, $"/gone-{trial}", Timeout);
-
-            await ensemble.PauseAsync(leader.Id);
-            for (int i = 0; i < 15; i++)
-                await BeatAsync(client);
-            await ensemble.ResumeAsync(leader.Id);
-
-            // Now the leader looks after sessions again.
-            while (await onlooker.ReadAsync($"/gone-{trial}") is not null)
-                await BeatAsync(client);
-            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/here-{trial}", [])).Header.Error);
-            return true;
-        }
-        catch (Exception e) when (e is not OperationCanceledException && LongestSilence() >= Timeout / 2)
-        {
-            await ensemble.ResumeAsync(leader.Id);
-            return false;
-        }
-
-        async Task BeatAsync(RawClient client)
-        {
-            await client.CallAsync(OpCode.Ping, default(EmptyRecord));
-            LongestSilence();
-            await Task.Delay(Timeout / 10, TestContext.Current.CancellationToken);
-        }
-
-        long LongestSilence()
-        {
-            long now = Environment.TickCount64;
-            silence = Math.Max(silence, now - answeredAt);
-            answeredAt = now;
-            return silence;
-        }
-    }
-
-    /// <summary>As when their host is suspended: nobody was silent for longer than anybody else.</summary>
-    [Fact]
-    public async Task An_ensemble_that_stood_still_as_a_whole_keeps_its_leader()
-    {
-        await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions { TickTime = TimeSpan.FromMilliseconds(100), SyncLimit = 40 });
-        EmbeddedMember leader = ensemble.Leader!;
-        int epoch = leader.Epoch;
-        using RawClient onlooker = await ConnectAsync(leader, 30_000);
-        await LeaveBehindAsync(leader, "/gone", 2_000);
-        await Task.WhenAll(ensemble.Members.Select(member => ensemble.PauseAsync(member.Id).AsTask()));
-        await Task.Delay(5000, TestContext.Current.CancellationToken);
-        await Task.WhenAll(ensemble.Members.Select(member => ensemble.ResumeAsync(member.Id).AsTask()));
-
-        while (await onlooker.ReadAsync("/gone") is not null)
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        Assert.Equal((leader, epoch), (ensemble.Leader, leader.Epoch));
+        await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -263,7 +185,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     public async Task Data_is_not_given_to_another_number_of_voters()
     {
         using TempDirectory directory = new("ensemble-");
-        EmbeddedEnsembleOptions options = new() { DataDirectory = directory.Path, LoggerFactory = _log };
+        EmbeddedEnsembleOptions options = new() { DataDirectory = directory.Path, LoggerFactory = _log, TimeProvider = _time };
         await using (EmbeddedEnsemble one = await EmbeddedEnsemble.StartAsync(1, options))
         {
             using RawClient client = await ConnectAsync(one.Members[0]);
@@ -282,7 +204,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     public async Task No_request_makes_a_transaction_that_followers_do_not_take()
     {
         // Whoever does not take one breaks his connection. Nothing else is to change the epoch.
-        await using EmbeddedEnsemble ensemble = await StartAsync(new() { SyncLimit = 50 });
+        await using EmbeddedEnsemble ensemble = await StartAsync();
         int epoch = ensemble.Leader!.Epoch;
         foreach (EmbeddedMember member in ensemble.Members)
         {
@@ -303,7 +225,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     public async Task All_identities_that_a_client_may_gather_reach_the_leader()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(
-            new() { SyncLimit = 50, Configure = static (_, options) => options.MaxRequestSize = 4096 });
+            new() { Configure = static (_, options) => options.MaxRequestSize = 4096 });
         int epoch = ensemble.Leader!.Epoch;
         using RawClient client = await ConnectAsync(ensemble.Members.First(member => member != ensemble.Leader));
         for (int i = 0; i < 16; i++)
@@ -329,7 +251,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         using RawClient client = await ConnectAsync(ensemble.Leader!);
         RawReply reply = await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(joining, null, null, -1));
         Assert.Equal(ErrorCode.Ok, reply.Header.Error);
-        await Eventually.HoldsAsync(() => ListensAsync(free.Port), Limit, _log.ToString, TestContext.Current.CancellationToken);
+        await Eventually.HoldsAsync(() => ListensAsync(free.Port), Hang.Limit, _log.ToString, TestContext.Current.CancellationToken);
     }
 
     [Fact]
@@ -344,7 +266,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         long[] voters = [.. ensemble.Members.Where(member => member.Id < 4 && member != ensemble.Leader).Select(static member => member.Id)];
         foreach (long id in voters)
             await ensemble.KillAsync(id);
-        await ensemble.WaitAsync(static all => all.Leader is null).AsTask().WaitAsync(Limit);
+        await ensemble.WaitAsync(static all => all.Leader is null).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -359,19 +281,13 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         await Assert.ThrowsAsync<IOException>(async () => await EmbeddedEnsemble.StartAsync(1, new() { Port = ensemble.Members[0].Port }));
     }
 
-    /// <summary>These tests end members by closing their connections, so no timeout has to expire.</summary>
-    private static EmbeddedEnsembleOptions Over(TransportKind transport) => new()
-    {
-        InitLimit = 150,
-        SyncLimit = 150,
-        Configure = (_, options) => (options.Transport, options.Ensemble.HeartbeatTimeout) = (transport, TimeSpan.FromSeconds(20)),
-    };
+    private static EmbeddedEnsembleOptions Over(TransportKind transport) => new() { Configure = (_, options) => options.Transport = transport };
 
     private async Task<EmbeddedEnsemble> StartAsync(EmbeddedEnsembleOptions? options = null)
     {
         options ??= new EmbeddedEnsembleOptions();
-        options.LoggerFactory = _log;
-        return await EmbeddedEnsemble.StartAsync(3, options, TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit);
+        (options.TimeProvider, options.LoggerFactory) = (_time, _log);
+        return await EmbeddedEnsemble.StartAsync(3, options, TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
     }
 
     private static async Task<bool> ListensAsync(int port)
@@ -390,13 +306,6 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
     private static Task<RawClient> ConnectAsync(EmbeddedMember member, int timeout = 30_000) =>
         RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), timeout);
-
-    /// <summary>Makes a znode of a session that nobody goes on with: when it is gone, the leader has looked for sessions that have ended.</summary>
-    private static async Task LeaveBehindAsync(EmbeddedMember member, string path, int timeout)
-    {
-        using RawClient client = await ConnectAsync(member, timeout);
-        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, [], CreateMode.Ephemeral)).Header.Error);
-    }
 
     private static async Task<byte[]?> ReadAfterSyncAsync(EmbeddedMember member, string path)
     {

@@ -5,20 +5,19 @@ using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>What goes wrong on a link goes wrong there alone, when it is told to and not before.</summary>
 public sealed class EmbeddedLinkTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task The_write_whose_reply_is_lost_has_happened()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         using IDisposable heartbeatsThatNeedAQuorum = client.HoldSession();
@@ -31,7 +30,7 @@ public sealed class EmbeddedLinkTests
         Assert.False(lost.IsCompleted);
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.CreateAsync("/b", cancellationToken: Stop));
 
-        await lost.WaitAsync(Limit, Stop);
+        await lost.WaitAsync(Hang.Limit, Stop);
         Assert.NotNull(await client.ExistsAsync("/b", Stop));
         await client.CreateAsync("/c", cancellationToken: Stop);
     }
@@ -39,21 +38,21 @@ public sealed class EmbeddedLinkTests
     [Fact]
     public async Task A_transaction_can_lose_its_reply()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         await client.ConnectAsync(Stop);
 
         Task lost = link.LoseNextReplyAsync(Stop);
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.BeginTransaction().Check("/", 0).Create("/b").CommitAsync(Stop));
-        await lost.WaitAsync(Limit, Stop);
+        await lost.WaitAsync(Hang.Limit, Stop);
         Assert.NotNull(await client.ExistsAsync("/b", Stop));
     }
 
     [Fact]
     public async Task A_session_outlives_a_cut_and_others_do_not_notice()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         await using CoordinationClient other = CoordinationClient.Create(server.ConnectionString);
@@ -63,15 +62,15 @@ public sealed class EmbeddedLinkTests
 
         await link.CutAsync();
 
-        await suspended.WaitAsync(Limit, Stop);
-        Assert.Equal(session, (await NextAsync(client, SessionState.Connected).WaitAsync(Limit, Stop)).Session.Id);
+        await suspended.WaitAsync(Hang.Limit, Stop);
+        Assert.Equal(session, (await NextAsync(client, SessionState.Connected).WaitAsync(Hang.Limit, Stop)).Session.Id);
         Assert.Equal(SessionState.Connected, (await other.SessionChanges.FirstAsync()).State);
     }
 
     [Fact]
     public async Task Behind_a_blocked_link_the_session_is_presumed_lost()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromMilliseconds(600));
         SessionInfo session = await client.ConnectAsync(Stop);
@@ -79,7 +78,7 @@ public sealed class EmbeddedLinkTests
         await using CancellationTokenRegistration registration = session.Lost.Register(lost.SetResult);
 
         link.Block();
-        await lost.Task.WaitAsync(Limit, Stop);
+        await lost.Task.WaitAsync(Hang.Limit, Stop);
         link.Restore();
         Assert.NotEqual(session.Id, (await client.ConnectAsync(Stop)).Id);
     }
@@ -87,7 +86,7 @@ public sealed class EmbeddedLinkTests
     [Fact]
     public async Task What_is_sent_while_the_link_is_blocked_arrives_late()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromMinutes(1));
         await using CoordinationClient other = CoordinationClient.Create(server.ConnectionString);
@@ -98,14 +97,14 @@ public sealed class EmbeddedLinkTests
         Assert.Null(await other.ExistsAsync("/late", Stop));
         Assert.False(late.IsCompleted);
         link.Restore();
-        await late.WaitAsync(Limit, Stop);
+        await late.WaitAsync(Hang.Limit, Stop);
         Assert.NotNull(await other.ExistsAsync("/late", Stop));
     }
 
     [Fact]
     public async Task Refused_connections_are_refused_by_the_system_until_the_link_is_restored()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         IPEndPoint endpoint = IPEndPoint.Parse(link.ConnectionString);
         using RawClient client = await RawClient.ConnectAsync(endpoint);
@@ -123,7 +122,7 @@ public sealed class EmbeddedLinkTests
     [Fact]
     public async Task Whatever_is_no_frame_passes_as_it_is()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPEndPoint.Parse(link.ConnectionString), Stop);
@@ -136,7 +135,7 @@ public sealed class EmbeddedLinkTests
     [Fact]
     public async Task Large_replies_come_through_whole()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         byte[] data = new byte[900_000];
@@ -151,7 +150,7 @@ public sealed class EmbeddedLinkTests
     public async Task A_link_to_an_ensemble_cuts_a_client_off_from_all_members()
     {
         LinuxOnly.Require();
-        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(cancellationToken: Stop);
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = ensemble.OpenLink();
         Assert.Equal(3, link.ConnectionString.Split(',').Length);
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);

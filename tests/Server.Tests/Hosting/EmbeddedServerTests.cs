@@ -5,6 +5,7 @@ using Coordination.Server.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -14,7 +15,7 @@ public sealed class EmbeddedServerTests
     public async Task It_serves_on_a_free_port_and_leaves_no_directory_behind()
     {
         string directory;
-        await using (EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken))
+        await using (EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken))
         {
             directory = server.DataDirectory;
             using RawClient client = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
@@ -28,7 +29,7 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_session_can_be_expired_and_takes_its_ephemerals_along()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
         using RawClient doomed = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         using RawClient witness = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         await doomed.CreateAsync("/e", [], CreateMode.Ephemeral);
@@ -46,7 +47,7 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_silent_session_expires_after_its_timeout_and_a_pinging_one_does_not()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
         using RawClient silent = await RawClient.ConnectAsync(endpoint, 600);
         using RawClient pinging = await RawClient.ConnectAsync(endpoint, 5000);
@@ -60,7 +61,7 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task Sessions_and_data_survive_a_kill_and_a_restart_on_the_same_port()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
         ConnectResponse session;
         using (RawClient client = await RawClient.ConnectAsync(endpoint, 30_000))
@@ -98,7 +99,7 @@ public sealed class EmbeddedServerTests
         TaskCompletionSource stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => stopping.TrySetResult());
         await ((HostedEmbeddedServer)endpoint).Server!.KillAsync();
-        await stopping.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await stopping.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 
@@ -200,11 +201,11 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_stopped_server_answers_its_callers()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
         await server.StopAsync(TestContext.Current.CancellationToken);
         Task asking = server.ExpireSessionAsync(1, TestContext.Current.CancellationToken).AsTask();
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => asking.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => asking.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken));
         await server.RestartAsync(TestContext.Current.CancellationToken);
         Assert.False(await server.ExpireSessionAsync(1, TestContext.Current.CancellationToken));
     }
@@ -214,7 +215,7 @@ public sealed class EmbeddedServerTests
     {
         for (int round = 0; round < 6; round++)
         {
-            EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+            EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
             using RawClient client = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString));
             Task[] ends =
             [
@@ -223,7 +224,7 @@ public sealed class EmbeddedServerTests
                 Task.Run(async () => await server.KillAsync()),
                 Task.Run(async () => await server.DisposeAsync()),
             ];
-            await Task.WhenAll(ends).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+            await Task.WhenAll(ends).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
             Assert.False(Directory.Exists(server.DataDirectory));
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -9,11 +10,10 @@ public sealed class GivenTimeTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    /// <summary>In one leap, as many clocks move, and in steps, with each timer at its own time.</summary>
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Sessions_expire_when_the_clock_is_moved_and_not_before(bool leaps)
+    [InlineData(1)]
+    [InlineData(15)]
+    public async Task Sessions_expire_when_the_clock_is_moved_and_not_before(int steps)
     {
         FakeTimeProvider time = new();
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = time }, Stop);
@@ -24,10 +24,8 @@ public sealed class GivenTimeTests
         using RawClient witness = await RawClient.ConnectAsync(endpoint, 60_000);
         Assert.NotNull(await witness.ReadAsync("/e"));
 
-        if (leaps)
-            time.Leap(TimeSpan.FromSeconds(1.5));
-        else
-            time.Advance(TimeSpan.FromSeconds(1.5));
+        for (int i = 0; i < steps; i++)
+            time.Advance(TimeSpan.FromSeconds(1.5) / steps);
 
         Assert.Null(await silent.ReadFrameAsync());
         Assert.Null(await witness.ReadAsync("/e"));
@@ -63,7 +61,7 @@ public sealed class GivenTimeTests
         using RawClient client = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         await client.CreateAsync("/a", []);
 
-        await server.StopAsync(Stop).AsTask().WaitAsync(TimeSpan.FromSeconds(20), Stop);
+        await server.StopAsync(Stop).AsTask().WaitAsync(Hang.Limit, Stop);
         await server.RestartAsync(Stop);
         using RawClient again = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         Assert.NotNull(await again.ReadAsync("/a"));

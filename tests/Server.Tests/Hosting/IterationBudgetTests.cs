@@ -35,7 +35,7 @@ public sealed class IterationBudgetTests : IDisposable
 
         // The turns wait until the requests are there, so that time, which flies, does not end the session.
         using ManualResetEventSlim sent = new();
-        Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(TimeSpan.FromSeconds(30)) ? LookOnceATurn(replica, traffic) : -1);
+        Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
         using FrameBuffer pipeline = new();
         for (int i = 0; i < Requests; i++)
             RawClient.WriteFrame(pipeline, i, OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/zookeeper"));
@@ -45,7 +45,7 @@ public sealed class IterationBudgetTests : IDisposable
         for (int i = 0; i < Requests; i++)
             Assert.Equal(i, (await client.ReadReplyAsync())!.Header.Xid);
 
-        await all.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await all.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         long most = received.Zip(received.Skip(1), static (before, after) => after - before).Max();
         Assert.InRange(most, 1, 4);
     }
@@ -71,7 +71,7 @@ public sealed class IterationBudgetTests : IDisposable
         }
 
         using ManualResetEventSlim written = new();
-        Task<int> begun = server.Host.CallAsync((replica, traffic) => written.Wait(TimeSpan.FromSeconds(30)) ? LookOnceATurn(replica, traffic) : -1);
+        Task<int> begun = server.Host.CallAsync((replica, traffic) => written.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
         using FrameBuffer pipeline = new();
         RawClient.WriteFrame(pipeline, 0, OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         for (int i = 1; i <= reads; i++)
@@ -82,7 +82,7 @@ public sealed class IterationBudgetTests : IDisposable
         for (int i = 0; i <= reads; i++)
             Assert.Equal(i, (await client.ReadReplyAsync())!.Header.Xid);
 
-        await all.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await all.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         long most = sent.Zip(sent.Skip(1), static (before, after) => after - before).Max();
         Assert.InRange(most, 1, 6);
     }

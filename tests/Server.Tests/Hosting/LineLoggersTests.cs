@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Server.Diagnostics;
+using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Hosting;
@@ -74,10 +75,10 @@ public sealed class LineLoggersTests
                 loggers.Dispose();
             },
             TestContext.Current.CancellationToken);
-        await logged.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await logged.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
 
         output.HasRoom.Set();
-        string[] lines = (await output.LastWrite.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken))
+        string[] lines = (await output.LastWrite.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Contains($" Dropped {Count - lines.Length} log messages", lines[^1], StringComparison.Ordinal);
     }
@@ -97,7 +98,7 @@ public sealed class LineLoggersTests
             log.Log(LogLevel.Information, new EventId(i), i < Small ? "x" : large, null, static (text, _) => text);
 
         output.HasRoom.Set();
-        string[] lines = (await output.LastWrite.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken))
+        string[] lines = (await output.LastWrite.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
         int kept = lines.Length - 1;
         Assert.InRange(kept, Small, Small + Large - 1);

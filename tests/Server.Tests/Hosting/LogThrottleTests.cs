@@ -1,5 +1,6 @@
 using Coordination.Server.Diagnostics;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 

@@ -8,8 +8,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>The ways in which a turn, or the time for one, could get lost between two threads.</summary>
 public sealed class LoopRunnerTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
-
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
@@ -22,7 +20,7 @@ public sealed class LoopRunnerTests
         PollingThread runner = new(clock, TimeSpan.FromMicroseconds(spin));
         runner.Start(Turn, () => { });
         runner.Wake(brief: false);
-        await again.Task.WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await again.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         runner.Dispose();
 
         bool Turn()
@@ -60,7 +58,7 @@ public sealed class LoopRunnerTests
         Assert.NotSame(first, second);
 
         goesOn.Set();
-        Assert.True(first.Join(Limit));
+        Assert.True(first.Join(Hang.Limit));
         runner.Wake(brief: false);
         Assert.Same(second, await NextAsync());
         runner.Dispose();
@@ -69,11 +67,11 @@ public sealed class LoopRunnerTests
         {
             turns.Writer.TryWrite(Thread.CurrentThread);
             if (Interlocked.Increment(ref count) == 1)
-                goesOn.Wait(Limit);
+                goesOn.Wait(Hang.Limit);
             return false;
         }
 
-        Task<Thread> NextAsync() => turns.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit);
+        Task<Thread> NextAsync() => turns.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -91,7 +89,7 @@ public sealed class LoopRunnerTests
         thread.Run(() => heard.Writer.TryWrite("alive"));
         Assert.Equal("alive", await NextAsync());
 
-        Task<string> NextAsync() => heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit);
+        Task<string> NextAsync() => heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]

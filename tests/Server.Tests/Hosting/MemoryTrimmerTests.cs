@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Coordination.Server.Runtime;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -24,7 +25,7 @@ public sealed class MemoryTrimmerTests
                 time.Advance(TimeSpan.FromSeconds(5));
                 return !left.IsAlive;
             },
-            TimeSpan.FromSeconds(30), () => "still there", TestContext.Current.CancellationToken);
+            Hang.Limit, () => "still there", TestContext.Current.CancellationToken);
         await ending.CancelAsync();
         await run;
     }

@@ -5,6 +5,7 @@ using Coordination.Server.Diagnostics;
 using Coordination.Server.Hosting;
 using Coordination.Server.Storage;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -44,7 +45,8 @@ public sealed partial class MeterTests : IDisposable
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
         await using ServerHost server = await ServerHost.StartAsync(
-            options, new ServerEnvironment { Meters = meters, Disk = disk }, TestContext.Current.CancellationToken);
+            options, new ServerEnvironment { Meters = meters, Disk = disk, Time = new FakeTimeProvider(), TimeIsGiven = true },
+            TestContext.Current.CancellationToken);
         listener.Start();
         Assert.Equal(Documented().Order(StringComparer.Ordinal), published.Order(StringComparer.Ordinal));
 

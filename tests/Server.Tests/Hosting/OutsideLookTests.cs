@@ -10,8 +10,6 @@ namespace Coordination.Server.Tests.Hosting;
 [Collection(nameof(Alone))]
 public sealed class OutsideLookTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();
@@ -33,13 +31,13 @@ public sealed class OutsideLookTests : IDisposable
             disk.Listing = () =>
             {
                 isAsked.Set();
-                goesOn.Wait(Patience);
+                goesOn.Wait(Hang.Limit);
             };
             using Socket asker = new(SocketType.Stream, ProtocolType.Tcp);
             await asker.ConnectAsync(server.Endpoint, TestContext.Current.CancellationToken);
             await asker.SendAsync(Encoding.ASCII.GetBytes(word), TestContext.Current.CancellationToken);
-            Assert.True(isAsked.Wait(Patience, TestContext.Current.CancellationToken));
-            await server.ServesOthersAsync().WaitAsync(Patience / 2, TestContext.Current.CancellationToken);
+            Assert.True(isAsked.Wait(Hang.Limit, TestContext.Current.CancellationToken));
+            await server.ServesOthersAsync().WaitAsync(Hang.Limit / 2, TestContext.Current.CancellationToken);
             Assert.Equal(0, asker.Available);
 
             goesOn.Set();
@@ -62,7 +60,6 @@ public sealed class OutsideLookTests : IDisposable
         int listings = 0;
         FailingDisk disk = new();
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
-        options.SessionlessTimeout = 2 * Patience;
         await using TestServer server = await TestServer.StartAsync(options, disk);
         try
         {
@@ -70,7 +67,7 @@ public sealed class OutsideLookTests : IDisposable
             {
                 Interlocked.Increment(ref listings);
                 isAsked.Set();
-                goesOn.Wait(Patience);
+                goesOn.Wait(Hang.Limit);
             };
             await AskAsync();
             int each = Interlocked.Exchange(ref listings, 0);
@@ -78,11 +75,11 @@ public sealed class OutsideLookTests : IDisposable
             goesOn.Reset();
             isAsked.Reset();
             Task<string> first = AskAsync();
-            Assert.True(isAsked.Wait(Patience, cancellation));
+            Assert.True(isAsked.Wait(Hang.Limit, cancellation));
             Task<string>[] others = [.. Enumerable.Range(0, Askers).Select(_ => AskAsync())];
             await Eventually.HoldsAsync(
                 () => server.Host.CallAsync(static (_, traffic) => traffic.Clients.Count(static client => client.AskedWord != 0) == Askers + 1),
-                Patience, static () => "not all have asked", cancellation);
+                Hang.Limit, static () => "not all have asked", cancellation);
 
             goesOn.Set();
             foreach (string answer in await Task.WhenAll(others.Append(first)))
@@ -128,9 +125,9 @@ public sealed class OutsideLookTests : IDisposable
                     null);
             }
 
-            areBlocked = SpinWait.SpinUntil(() => Volatile.Read(ref blocked) == least, Patience);
+            areBlocked = SpinWait.SpinUntil(() => Volatile.Read(ref blocked) == least, Hang.Limit);
             disk.Room = new DiskSpace(1L << 30, 1L << 32);
-            isBack = SpinWait.SpinUntil(() => server.Log.Any(static line => line.StartsWith("406 ", StringComparison.Ordinal)), Patience / 3);
+            isBack = SpinWait.SpinUntil(() => server.Log.Any(static line => line.StartsWith("406 ", StringComparison.Ordinal)), Hang.Limit);
             release.Set();
             ThreadPool.SetMaxThreads(workers, completions);
         });

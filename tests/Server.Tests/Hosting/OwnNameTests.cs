@@ -4,16 +4,15 @@ using Coordination.Server.Hosting;
 using Coordination.Server.Network;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>A member whose own host name does not resolve to its machine yet.</summary>
 public sealed class OwnNameTests : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
     private readonly TempDirectory _directory = new();
-    private readonly LineLogger _log = new();
+    private readonly FakeLoggerProvider _log = new();
     private readonly ReservedPort[] _ports = [new(), new(), new(), new(), new()];
     private volatile Func<Task<IPAddress[]>> _resolve = Unknown;
 
@@ -46,7 +45,7 @@ public sealed class OwnNameTests : IDisposable
         Assert.False(await ServesAsync(late));
 
         _resolve = static () => Task.FromResult<IPAddress[]>([IPAddress.Parse("192.0.2.1"), IPAddress.Loopback]);
-        await Eventually.HoldsAsync(async () => await ServesAsync(first) && await ServesAsync(late), Limit, Report, Cancellation);
+        await Eventually.HoldsAsync(async () => await ServesAsync(first) && await ServesAsync(late), Hang.Limit, Report, Cancellation);
     }
 
     [Fact]
@@ -59,9 +58,9 @@ public sealed class OwnNameTests : IDisposable
             asked.TrySetResult();
             return new TaskCompletionSource<IPAddress[]>(TaskCreationOptions.RunContinuationsAsynchronously).Task;
         };
-        await asked.Task.WaitAsync(Limit, Cancellation);
+        await asked.Task.WaitAsync(Hang.Limit, Cancellation);
 
-        await late.StopAsync(Cancellation).WaitAsync(Limit, Cancellation);
+        await late.StopAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
 
         Assert.False(late.Faulted.IsCompleted);
     }
@@ -74,7 +73,7 @@ public sealed class OwnNameTests : IDisposable
 
         _resolve = static () => Task.FromResult<IPAddress[]>([IPAddress.Loopback]);
 
-        Assert.Contains("the quorum port", (await late.Faulted.WaitAsync(Limit, Cancellation)).Message, StringComparison.Ordinal);
+        Assert.Contains("the quorum port", (await late.Faulted.WaitAsync(Hang.Limit, Cancellation)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -88,12 +87,12 @@ public sealed class OwnNameTests : IDisposable
         if (!resolves)
         {
             await cancel.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start.WaitAsync(Limit, Cancellation));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start.WaitAsync(Hang.Limit, Cancellation));
             return;
         }
 
         _resolve = static () => Task.FromResult<IPAddress[]>([IPAddress.Loopback]);
-        await using ServerHost late = await start.WaitAsync(Limit, Cancellation);
+        await using ServerHost late = await start.WaitAsync(Hang.Limit, Cancellation);
         Assert.Equal(new IPEndPoint(IPAddress.Loopback, _ports[4].Port), late.Endpoint);
     }
 
@@ -101,10 +100,10 @@ public sealed class OwnNameTests : IDisposable
 
     private static Task<bool> ServesAsync(ServerHost server) => server.CallAsync(static (replica, _) => replica.IsServing);
 
-    private string Report() => string.Join('\n', _log.Lines);
+    private string Report() => string.Join('\n', _log.Lines());
 
     private Task WaitForLogAsync(string text) =>
-        Eventually.HoldsAsync(() => Report().Contains(text, StringComparison.Ordinal), Limit, Report, Cancellation);
+        Eventually.HoldsAsync(() => Report().Contains(text, StringComparison.Ordinal), Hang.Limit, Report, Cancellation);
 
     private Task<ServerHost> StartAsync(int id) => StartAsync(id, clientAddress: "", Cancellation);
 

@@ -1,4 +1,6 @@
 using Coordination.Server.Tests.Hosting.Traffic;
+using Coordination.Server.Threading;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -13,7 +15,7 @@ public sealed class ReplicaLoopTests
         long deadline = await server.Loop.CallAsync(static (replica, _) => replica.Links.Single().Session!.Bucket!.Deadline);
 
         // So shortly behind the next thing that there was to do that it does not look late.
-        server.Time.Leap(TimeSpan.FromMilliseconds(deadline + 100) - server.Time.Elapsed);
+        server.Time.Advance(TimeSpan.FromMilliseconds(deadline + 100 - new MonotonicClock(server.Time).Milliseconds));
         client.Arrive(LoopDriver.Ping());
         server.Time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(0, await server.Loop.CallAsync(static (replica, _) => replica.Statistics.SessionsExpired));
@@ -31,7 +33,7 @@ public sealed class ReplicaLoopTests
             server.Loop.Accepted(late);
             return true;
         });
-        await server.Loop.Faulted.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await server.Loop.Faulted.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Assert.True(late.IsCut);
     }
 }

@@ -10,8 +10,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>A slow disk is told of, with figures an operator can act upon.</summary>
 public sealed class SlowDiskTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();
@@ -54,7 +52,7 @@ public sealed class SlowDiskTests : IDisposable
         disk.Delay = () =>
         {
             isTold = SpinWait.SpinUntil(
-                () => server.Log.Any(static line => line.StartsWith("409 ", StringComparison.Ordinal)), TimeSpan.FromSeconds(10));
+                () => server.Log.Any(static line => line.StartsWith("409 ", StringComparison.Ordinal)), Hang.Limit);
             return 0;
         };
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1])).Header.Error);
@@ -83,11 +81,11 @@ public sealed class SlowDiskTests : IDisposable
             disk.Delay = () =>
             {
                 hangs.Set();
-                answers.Wait(Patience);
+                answers.Wait(Hang.Limit);
                 return failsAtLast ? throw new DiskSyncException("fdatasync", "log", 5, "Input/output error") : 0;
             };
             await writer.SendAsync(OpCode.Create, RawRequests.Create("/first", [2]));
-            Assert.True(hangs.Wait(Patience, TestContext.Current.CancellationToken));
+            Assert.True(hangs.Wait(Hang.Limit, TestContext.Current.CancellationToken));
             Assert.Equal([1], await other.ReadAsync("/before"));
             Assert.Null(await other.ReadAsync("/first"));
 
@@ -95,7 +93,7 @@ public sealed class SlowDiskTests : IDisposable
             await other.SendAsync(OpCode.Create, RawRequests.Create("/second", [3]));
             await Eventually.HoldsAsync(
                 async () => await server.Host.CallAsync(static (replica, _) => replica.Statistics.Outstanding) == 2,
-                Patience / 2,
+                Hang.Limit,
                 () => string.Join('\n', server.Log),
                 TestContext.Current.CancellationToken);
         }
@@ -109,7 +107,7 @@ public sealed class SlowDiskTests : IDisposable
         Assert.Equal(outcome, (await writer.ReadReplyAsync())?.Header.Error);
         Assert.Equal(outcome, (await other.ReadReplyAsync())?.Header.Error);
         if (failsAtLast)
-            Assert.IsType<DiskSyncException>(await server.Host.Faulted.WaitAsync(Patience, TestContext.Current.CancellationToken));
+            Assert.IsType<DiskSyncException>(await server.Host.Faulted.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken));
     }
 
     [Fact]

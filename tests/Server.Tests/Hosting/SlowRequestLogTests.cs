@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Threading;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 

@@ -8,8 +8,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>What a start does about things that should not be there, and when it is called off.</summary>
 public sealed class StartTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();

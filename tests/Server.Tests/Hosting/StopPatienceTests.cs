@@ -1,4 +1,5 @@
 using Coordination.Server.Tests.Hosting.Traffic;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -19,7 +20,7 @@ public sealed class StopPatienceTests
         server.Time.Advance(server.Limits.CloseTimeout - TimeSpan.FromMilliseconds(1));
         Assert.False(deaf.IsCut);
         server.Time.Advance(TimeSpan.FromMilliseconds(1));
-        await stop.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        await stop.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Assert.True(deaf.IsCut);
     }
 }

@@ -4,6 +4,7 @@ using Coordination.Server.Diagnostics;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
 using Coordination.Server.Threading;
+using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
@@ -35,7 +36,7 @@ public sealed class SyncInPlaceTests
     {
         public bool IsSnapshotDue => false;
 
-        public void AppendAndFlush(LogBatch batch) => until.Wait(TimeSpan.FromSeconds(30));
+        public void AppendAndFlush(LogBatch batch) => until.Wait(Hang.Limit);
 
         public void Roll()
         {

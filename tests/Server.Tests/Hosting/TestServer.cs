@@ -6,21 +6,26 @@ using Coordination.Server.Network;
 using Coordination.Server.Storage;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>A server in this process with everything adjustable, and its log at hand.</summary>
 internal sealed class TestServer : IAsyncDisposable
 {
-    private readonly LineLogger _logger = new();
+    private readonly FakeLoggerProvider _logger = new();
 
     private TestServer(ServerHost host) => Host = host;
 
     public ServerHost Host { get; private set; }
 
+    /// <summary>The server's clock, unless the test has passed another one. No timeout fires until the test advances it.</summary>
+    public FakeTimeProvider Time { get; } = new();
+
     public IPEndPoint Endpoint => Host.Endpoint;
 
-    public IReadOnlyCollection<string> Log => _logger.Lines;
+    public IReadOnlyCollection<string> Log => _logger.Lines();
 
     public static CoordinationServerOptions Options(string directory, TransportKind? transport = null) => new()
     {
@@ -35,12 +40,13 @@ internal sealed class TestServer : IAsyncDisposable
     public static async Task<TestServer> StartAsync(CoordinationServerOptions options, IDisk? disk = null, TimeProvider? time = null)
     {
         TestServer server = new(null!);
+        time ??= server.Time;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(server._logger));
         ServerEnvironment surroundings = new()
         {
             Loggers = loggers,
             Disk = disk ?? PhysicalDisk.Instance,
-            Time = time ?? TimeProvider.System,
+            Time = time,
             TimeIsGiven = time is FakeTimeProvider,
         };
         server.Host = await ServerHost.StartAsync(options, surroundings, TestContext.Current.CancellationToken);

@@ -10,8 +10,6 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>The process is the host's: what its own logger throws ends the replica, never the process.</summary>
 public sealed class ThrowingLoggerTests : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();
@@ -38,12 +36,12 @@ public sealed class ThrowingLoggerTests : IDisposable
         using (TcpClient second = new())
         {
             await DialAsync(second, throughTls ? host.SecureEndpoint! : host.Endpoint);
-            Exception reason = await host.Faulted.WaitAsync(Limit, TestContext.Current.CancellationToken);
+            Exception reason = await host.Faulted.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
             Assert.Contains(ThrowingLogger.Complaint, reason.ToString(), StringComparison.Ordinal);
             Assert.Null(await first.ReadFrameAsync());
         }
 
-        await host.StopAsync(CancellationToken.None).WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await host.StopAsync(CancellationToken.None).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         await using TestServer next = await TestServer.StartAsync(TestServer.Options(_directory.Combine("data")));
         await next.ServesOthersAsync();
     }

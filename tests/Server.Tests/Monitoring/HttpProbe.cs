@@ -11,9 +11,7 @@ namespace Coordination.Server.Tests.Monitoring;
 /// <summary>Sends HTTP requests to a server under test.</summary>
 internal static class HttpProbe
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
-    private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false });
+    private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
 
     /// <summary>Options with both HTTP ports on free loopback ports.</summary>
     public static CoordinationServerOptions Options(string directory)
@@ -48,25 +46,10 @@ internal static class HttpProbe
         HttpReply? last = null;
         await Eventually.HoldsAsync(
             async () => (last = await server.GetAsync(path)).Status == status && last.Text.Contains(text, StringComparison.Ordinal),
-            Limit, () => $"{path}: {last?.Status} {last?.Text}", TestContext.Current.CancellationToken);
+            Hang.Limit, () => $"{path}: {last?.Status} {last?.Text}", TestContext.Current.CancellationToken);
     }
 
-    /// <summary>
-    /// Returns the event loop's answer to a request. The server waits only 5 s for the loop, which a busy machine can exceed, and no
-    /// setting changes that. The request is repeated after that one reply. Every other reply and every exception reaches the test.
-    /// </summary>
     public static async Task<HttpReply> SendAsync(
-        HttpMethod method, string url, string? authorization = null, byte[]? body = null, HttpClient? client = null)
-    {
-        HttpReply? last = null;
-        await Eventually.HoldsAsync(
-            async () => (last = await SendOnceAsync(method, url, authorization, body, client)).Status != HttpStatusCode.ServiceUnavailable
-                || !last.Text.Contains("The server did not respond within", StringComparison.Ordinal),
-            Limit, () => $"{url}: {last?.Text}", TestContext.Current.CancellationToken);
-        return last!;
-    }
-
-    public static async Task<HttpReply> SendOnceAsync(
         HttpMethod method, string url, string? authorization = null, byte[]? body = null, HttpClient? client = null)
     {
         using HttpRequestMessage request = new(method, url) { Content = body is null ? null : new ByteArrayContent(body) };

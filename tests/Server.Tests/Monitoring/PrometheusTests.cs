@@ -97,7 +97,7 @@ public sealed class PrometheusTests : IDisposable
 
         (server.ExpectsFault, disk.FailSyncs) = (true, true);
         await client.SendAsync(OpCode.Create, RawRequests.Create("/a", []));
-        await server.Host.Faulted.WaitAsync(HttpProbe.Limit, TestContext.Current.CancellationToken);
+        await server.Host.Faulted.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Dictionary<string, double> samples = await server.Host.SamplesAsync();
         Assert.Equal((1, false), (samples["unrecoverable_error_count"], samples.ContainsKey("znode_count")));
         await server.Host.AwaitReplyAsync("/health/live", System.Net.HttpStatusCode.ServiceUnavailable, "failed");

@@ -8,8 +8,6 @@ namespace Coordination.Server.Tests.Network;
 
 public sealed class ArrivalTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly TempDirectory _directory = new();
 
     public void Dispose() => _directory.Dispose();
@@ -41,6 +39,6 @@ public sealed class ArrivalTests : IDisposable
         Task<T> AskAsync<T>(Func<ConnectedClient, T> ask) => server.Host.CallAsync((_, traffic) => ask(traffic.Clients.Single()));
 
         Task WaitForAsync(Func<ConnectedClient, bool> condition) => Eventually.HoldsAsync(
-            () => AskAsync(condition), Patience, () => string.Join('\n', server.Log), TestContext.Current.CancellationToken);
+            () => AskAsync(condition), Hang.Limit, () => string.Join('\n', server.Log), TestContext.Current.CancellationToken);
     }
 }

@@ -4,6 +4,7 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Network;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
@@ -103,7 +104,7 @@ public sealed class HostileInputTests : IDisposable
         using RawClient established = await server.ConnectAsync();
         RawClient[] silent = await Task.WhenAll(Enumerable.Range(0, Silent).Select(_ => RawClient.DialAsync(server.Endpoint)));
         using RawClient dripping = await RawClient.DialAsync(server.Endpoint);
-        await Eventually.HoldsAsync(async () => await CountAsync() == Silent + 2, TimeSpan.FromSeconds(30), () => "not all were accepted");
+        await Eventually.HoldsAsync(async () => await CountAsync() == Silent + 2, Hang.Limit, () => "not all were accepted");
 
         // A byte for each 50 ms, until 50 ms are left: most of the handshake is still to come.
         byte[] handshake = [0, 0, 0, 45, .. new byte[45]];

@@ -2,22 +2,21 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Server.Network;
 using Coordination.Server.Threading;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
 /// <summary>Connections that are closed here while the other side is still sending.</summary>
 public sealed class PartingSocketTests : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-
     private readonly PollingThread _thread = new(new MonotonicClock(TimeProvider.System));
     private readonly LingeringClose _parting;
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-    private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = (int)Limit.TotalMilliseconds };
+    private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = (int)Hang.Limit.TotalMilliseconds };
 
     public PartingSocketTests()
     {
-        _parting = new LingeringClose(_thread, timeout: (int)Limit.TotalMilliseconds);
+        _parting = new LingeringClose(_thread, timeout: (int)Hang.Limit.TotalMilliseconds);
         _thread.Attach((_, key) => _parting.Ready(key), static _ => { });
         _thread.Start(static () => false, static () => { });
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -46,14 +45,14 @@ public sealed class PartingSocketTests : IDisposable
         Assert.Equal(0, _client.Receive(answer));
         Task ended = End(isPatient: true);
         _client.Close();
-        await ended.WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await ended.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
     }
 
     [Fact]
     public async Task Whoever_never_ends_his_side_is_not_waited_for_when_nobody_has_the_patience()
     {
         Part();
-        await End(isPatient: false).WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await End(isPatient: false).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         byte[] answer = new byte[16];
         Assert.Equal(3, _client.Receive(answer));
         Assert.Equal(0, _client.Receive(answer));
@@ -71,17 +70,17 @@ public sealed class PartingSocketTests : IDisposable
         Assert.Equal(0, _client.Receive(answer));
         TaskCompletionSource passed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _thread.Run(passed.SetResult);
-        await passed.Task.WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await passed.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         Assert.False(released.Task.IsCompleted);
         _client.Close();
-        await released.Task.WaitAsync(Limit, TestContext.Current.CancellationToken);
+        await released.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
     }
 
     private void Part() => Part(descriptor => _parting.Begin(descriptor, static () => { }));
 
     private void Part(Action<int> part)
     {
-        Assert.True(_listener.Poll(Limit, SelectMode.SelectRead));
+        Assert.True(_listener.Poll(Hang.Limit, SelectMode.SelectRead));
         int descriptor = TcpSocket.Accept((int)_listener.SafeHandle.DangerousGetHandle(), out _);
         Assert.True(descriptor >= 0);
         _thread.Run(() =>

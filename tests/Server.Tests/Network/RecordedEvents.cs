@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
 using Coordination.Server.Network.Ensemble;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
@@ -15,7 +16,7 @@ internal sealed class RecordedEvents : ILearnerEvents
     public ConcurrentQueue<ClientConnection> Connections { get; } = new();
 
     public Task<string> NextAsync() => _events.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask()
-        .WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        .WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
 
     public void Accepted(ClientConnection connection) => Opened("accepted", connection);
 

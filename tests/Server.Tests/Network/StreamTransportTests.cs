@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Network;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network;
 

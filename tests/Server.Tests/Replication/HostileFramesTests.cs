@@ -20,7 +20,7 @@ public sealed class HostileFramesTests
             from code in Gen.Elements(codes)
             from body in Gen.Choose(0, 255).Select(value => value < 128 ? (byte)(value % 4) : (byte)value).ArrayOf()
             select (byte[])[0, 0, 0, 9, (byte)(code >> 24), (byte)(code >> 16), (byte)(code >> 8), (byte)code, .. body];
-        Prop.ForAll(frame.ToArbitrary(), bytes => Survives(witness, bytes)).Check(Config.QuickThrowOnFailure.WithMaxTest(5000));
+        Prop.ForAll(frame.ToArbitrary(), bytes => Survives(witness, bytes)).Check(PropertyConfig.Of(5000));
         Assert.Equal(0, _driver.Recover().DigestMismatches);
     }
 
@@ -66,7 +66,7 @@ public sealed class HostileFramesTests
             client.SendFrame(bytes);
             client.Disconnect();
             return true;
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(PropertyConfig.Of(2000));
     }
 
     [Theory]

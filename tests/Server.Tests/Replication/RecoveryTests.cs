@@ -3,6 +3,7 @@ using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Tests.Tree;
 using Coordination.Server.Tree;
+using Coordination.Testing;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -14,14 +15,14 @@ public sealed class RecoveryTests
     public void Replaying_all_of_a_log_over_any_later_snapshot_converges()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
-        Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(Config.QuickThrowOnFailure.WithMaxTest(150));
+        Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
     }
 
     [Fact]
     public void Whatever_is_pipelined_plans_the_digests_that_applying_gives()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
-        Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(Config.QuickThrowOnFailure.WithMaxTest(150));
+        Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
     }
 
     [Fact]

@@ -7,6 +7,8 @@ using Coordination.Server.Threading;
 using Coordination.Server.Tree;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
@@ -115,7 +117,7 @@ public sealed class TreeMemoryLimitTests
     [Fact]
     public void The_log_warns_early_and_reports_rejections_and_relief()
     {
-        using LineLogger lines = new();
+        using FakeLoggerProvider lines = new();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(lines));
         MemoryMonitor watch = new(
             _server.Replica.Statistics, new ServerLog(loggers.CreateLogger("test"), new MonotonicClock(new FakeTimeProvider())));
@@ -127,7 +129,7 @@ public sealed class TreeMemoryLimitTests
         {
             client.SetData("/a", new byte[Limit / 100 * percent]);
             watch.Check();
-            Assert.Equal(events, string.Join(' ', lines.Lines.Select(static line => line[..3])));
+            Assert.Equal(events, string.Join(' ', lines.Lines().Select(static line => line[..3])));
             Assert.Equal(percent > 95, MemoryMonitor.IsNearlyFull(_server.Replica.Statistics));
         }
     }

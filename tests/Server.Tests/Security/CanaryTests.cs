@@ -40,8 +40,9 @@ public sealed class CanaryTests
         using RawClient thief = await RawClient.ConnectAsync(
             world.Server.Endpoint, 10_000, admin.Session.SessionId, Encoding.UTF8.GetBytes(Canary.PadRight(16)[..16]));
         TestAuthority.WritePem(world.Directory.Combine("server.pem"), world.Authority.Issue("CN=server"), "another");
+        world.Server.Time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.HoldsAsync(
-            () => world.Server.Log.Any(static line => line.StartsWith("502 ", StringComparison.Ordinal)), TimeSpan.FromSeconds(60), () => "not reloaded");
+            () => world.Server.Log.Any(static line => line.StartsWith("502 ", StringComparison.Ordinal)), Hang.Limit, () => "not reloaded");
 
         StringBuilder said = new();
         foreach (string word in (string[])["conf", "cons", "dirs", "dump", "envi", "hash", "mntr", "srvr", "stat", "wchc", "wchp", "wchs"])

@@ -13,8 +13,6 @@ namespace Coordination.Server.Tests.Security;
 /// <summary>The handshakes of a learner (server 1) and a leader (server 2) over loopback. The hosts in the member list do not resolve.</summary>
 internal sealed class PeerPair : IDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-
     public PeerPair()
     {
         QuorumConfiguration members = QuorumConfiguration.Parse(
@@ -76,7 +74,7 @@ internal sealed class PeerPair : IDisposable
     /// <summary>Returns whether the leader admits the learner. If so, checks that its first packet arrives intact.</summary>
     public async Task<bool> ConnectsAsync(PeerSecurity? leader = null)
     {
-        using CancellationTokenSource limit = new(Timeout);
+        using CancellationTokenSource limit = new(Hang.Limit);
         (Socket outgoing, Socket incoming) = await ConnectSocketsAsync();
         byte[] packet = FirstPacket(ClaimedId);
         Task learner = LearnAsync(Create(Learner), outgoing, packet, limit.Token);

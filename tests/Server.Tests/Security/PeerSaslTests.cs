@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Coordination.Server.Network;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
@@ -65,7 +66,7 @@ public sealed class PeerSaslTests : IDisposable
     [InlineData("5F000000000000000000000000000000", "did not send a SASL packet")]
     public async Task Malformed_exchange_is_rejected_at_once(string hex, string explanation)
     {
-        using CancellationTokenSource limit = new(PeerPair.Timeout);
+        using CancellationTokenSource limit = new(Hang.Limit);
         (Socket outgoing, Socket incoming) = await PeerPair.ConnectSocketsAsync();
         using (outgoing)
         {
@@ -78,7 +79,7 @@ public sealed class PeerSaslTests : IDisposable
     [Fact]
     public async Task Leader_that_does_not_know_the_password_is_rejected()
     {
-        using CancellationTokenSource limit = new(PeerPair.Timeout);
+        using CancellationTokenSource limit = new(Hang.Limit);
         (Socket outgoing, Socket incoming) = await PeerPair.ConnectSocketsAsync();
         using (incoming)
         {

@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
 using Coordination.Server.Network;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
@@ -117,7 +118,7 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Peer_without_a_certificate_is_rejected()
     {
-        using CancellationTokenSource limit = new(PeerPair.Timeout);
+        using CancellationTokenSource limit = new(Hang.Limit);
         (Socket outgoing, Socket incoming) = await PeerPair.ConnectSocketsAsync();
         await using SslStream peer = new(new NetworkStream(outgoing, ownsSocket: true));
         Task handshake = peer.AuthenticateAsClientAsync(
@@ -215,7 +216,7 @@ public sealed class PeerTlsTests : IDisposable
 
         volume.Update(PeerPair.Issue(next, "zk2.test.invalid"), next.Root);
         time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.HoldsAsync(() => _pair.Log.ToString().Contains("Reloaded", StringComparison.Ordinal), PeerPair.Timeout, _pair.Log.ToString);
+        await Eventually.HoldsAsync(() => _pair.Log.ToString().Contains("Reloaded", StringComparison.Ordinal), Hang.Limit, _pair.Log.ToString);
         Learner.TrustedRoots.Add(next.Root);
         Assert.False(await _pair.ConnectsAsync(leader));
         Learner.Certificate = PeerPair.Issue(next, "zk1.test.invalid");
@@ -241,7 +242,7 @@ public sealed class PeerTlsTests : IDisposable
         using X509Certificate2 client = next.Issue("CN=client");
         Assert.False(await world.IsServedAsync(client));
         volume.Update(world.Authority.Issue("CN=renewed"), next.Root);
-        await Eventually.HoldsAsync(() => world.IsServedAsync(client), PeerPair.Timeout, static () => "The new root is not trusted.");
+        await Eventually.HoldsAsync(() => world.IsServedAsync(client), Hang.Limit, static () => "The new root is not trusted.");
     }
 
     [Fact]

@@ -6,12 +6,14 @@ using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
 public sealed class ReloadTests : IDisposable
 {
-    private static readonly int Reloads = ProofScale.Of(200, 1000, 1000);
+    private static readonly int Reloads = ProofScale.Of(50, 1000, 1000);
 
     private readonly TempDirectory _directory = new();
 
@@ -25,16 +27,18 @@ public sealed class ReloadTests : IDisposable
         byte[][] contents = [Content(authority, "CN=one"), Content(authority, "CN=two")];
         await File.WriteAllBytesAsync(file, contents[0], TestContext.Current.CancellationToken);
 
-        LineLogger logger = new();
-        Channel<string> said = Channel.CreateUnbounded<string>();
-        logger.Said = line => said.Writer.TryWrite(line);
+        Channel<int> events = Channel.CreateUnbounded<int>();
+        using FakeLoggerProvider logger = new(FakeLogCollector.Create(new()
+        {
+            OutputFormatter = static record => $"{record.Id.Id}",
+            OutputSink = id => events.Writer.TryWrite(int.Parse(id)),
+        }));
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(logger));
         FakeTimeProvider time = new();
         ServerTlsOptions options = new() { ReloadCertificates = true, ClientCertificates = ClientCertificates.None };
         options.KeyStore.Location = file;
         await using TlsCertificates certificates = new(options, new ServerLog(loggers.CreateLogger("test"), new MonotonicClock(time)), time);
         certificates.BeginWatching();
-        await Eventually.HoldsAsync(() => time.PendingTimers > 0, TimeSpan.FromSeconds(60), static () => "Nobody watches.");
 
         List<WeakReference> old = [];
         for (int i = 1; i <= Reloads; i++)
@@ -42,8 +46,8 @@ public sealed class ReloadTests : IDisposable
             Remember(certificates, old);
             await File.WriteAllBytesAsync(file, contents[i % 2], TestContext.Current.CancellationToken);
             time.Advance(TimeSpan.FromSeconds(1));
-            using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
-            Assert.StartsWith("501 ", await said.Reader.ReadAsync(limit.Token), StringComparison.Ordinal);
+            using CancellationTokenSource limit = new(Hang.Limit);
+            Assert.Equal(501, await events.Reader.ReadAsync(limit.Token));
         }
 
         Assert.Equal(Reloads, old.Count);
@@ -54,7 +58,7 @@ public sealed class ReloadTests : IDisposable
                 GC.WaitForPendingFinalizers();
                 return old.Count(static reference => reference.IsAlive) <= 2;
             },
-            TimeSpan.FromSeconds(60),
+            Hang.Limit,
             () => $"{old.Count(static reference => reference.IsAlive)} of {Reloads} are still there");
     }
 

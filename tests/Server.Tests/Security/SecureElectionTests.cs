@@ -32,8 +32,8 @@ public sealed class SecureElectionTests : IDisposable
 
         await RunAsync(async (one, two) =>
         {
-            Assert.Equal(2, (await one.Outcome.WaitAsync(PeerPair.Timeout)).Vote.Leader);
-            Assert.Equal(2, (await two.Outcome.WaitAsync(PeerPair.Timeout)).Vote.Leader);
+            Assert.Equal(2, (await one.Outcome.WaitAsync(Hang.Limit)).Vote.Leader);
+            Assert.Equal(2, (await two.Outcome.WaitAsync(Hang.Limit)).Vote.Leader);
         });
     }
 
@@ -63,7 +63,7 @@ public sealed class SecureElectionTests : IDisposable
         {
             await Eventually.HoldsAsync(
                 () => ComplaintsOf(one).Any(line => line.StartsWith("refused", StringComparison.Ordinal) && line.Contains(explanation, StringComparison.Ordinal)),
-                PeerPair.Timeout,
+                Hang.Limit,
                 () => string.Join('\n', ComplaintsOf(one)));
             Assert.False(one.Outcome.IsCompleted || two.Outcome.IsCompleted);
             Assert.DoesNotContain("canary", string.Join('\n', [_pair.Log.ToString(), .. ComplaintsOf(one), .. ComplaintsOf(two)]), StringComparison.Ordinal);
@@ -80,8 +80,6 @@ public sealed class SecureElectionTests : IDisposable
     {
         MyId = id,
         Security = _pair.Create(options),
-        ConnectTimeout = PeerPair.Timeout / 2,
-        HandshakeTimeout = PeerPair.Timeout / 2,
     };
 
     private async Task RunAsync(Func<ElectingServer, ElectingServer, Task> check)

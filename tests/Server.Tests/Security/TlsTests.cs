@@ -159,11 +159,12 @@ public sealed class TlsTests
         });
         Assert.Equal(world.Secure, world.Server.Endpoint);
 
-        // Whoever says nothing of TLS is waited for as long as this, and a busy machine may take longer for a handshake: then there is another one.
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
-        await Eventually.HoldsAsync(() => world.IsServedAsync(bob), TimeSpan.FromSeconds(30), () => "nobody is served");
+        Assert.True(await world.IsServedAsync(bob));
         using RawClient plain = await RawClient.DialAsync(world.Server.Endpoint);
         await plain.SendBytesAsync(Encoding.ASCII.GetBytes("ruok"));
-        Assert.DoesNotContain("imok", Encoding.ASCII.GetString(await plain.ReadToEndAsync()), StringComparison.Ordinal);
+        Task<byte[]> reply = plain.ReadToEndAsync();
+        await world.Server.Time.AdvanceUntilAsync(reply, TimeSpan.FromSeconds(1));
+        Assert.DoesNotContain("imok", Encoding.ASCII.GetString(await reply), StringComparison.Ordinal);
     }
 }

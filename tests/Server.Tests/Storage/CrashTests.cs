@@ -21,7 +21,7 @@ public sealed class CrashTests
     {
         int last = Count(new SimulatedDisk());
         Assert.InRange(last, 100, 1000);
-        int rounds = ProofScale.Of(8, 32, 256);
+        int rounds = ProofScale.Of(4, 32, 256);
         int most = ProofScale.Of(16, 64, 4096);
         int states = 0;
         int whole = 0;

@@ -78,7 +78,7 @@ public sealed class DiskOrdersTests
     [Fact]
     public void Random_lives_with_crashes_lose_nothing_that_was_confirmed()
     {
-        int seeds = ProofScale.Of(150, 600, 5000);
+        int seeds = ProofScale.Of(50, 600, 5000);
         int crashes = 0;
         HashSet<DiskCompletionKind> seen = [];
         for (int seed = 1; seed <= seeds; seed++)

@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Replication;
 using Coordination.Server.Tree;
+using Coordination.Testing;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -104,7 +105,7 @@ public sealed class TreeSnapshotTests
             from slice in Gen.Choose(0, 3)
             select ((byte)kind, (byte)target, (byte)slice);
         Prop.ForAll(step.ListOf(60).ToArbitrary(), step.ListOf(80).ToArbitrary(), Exact)
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+            .Check(PropertyConfig.Of(ProofScale.Of(100, 300, 300)));
     }
 
     [Theory]

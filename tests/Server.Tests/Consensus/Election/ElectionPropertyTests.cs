@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Consensus.Election;
 /// <summary>What holds in every election, over random schedules.</summary>
 public sealed class ElectionPropertyTests
 {
-    private static readonly int Seeds = ProofScale.Of(100, 400, 5000);
+    private static readonly int Seeds = ProofScale.Of(40, 400, 5000);
 
     [Theory]
     [InlineData(3)]

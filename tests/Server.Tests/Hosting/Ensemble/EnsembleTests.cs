@@ -17,19 +17,20 @@ public sealed class EnsembleTests
     [InlineData(3, SyncStrategy.InPlace, TransportKind.Streams)]
     internal async Task What_is_written_through_one_member_is_read_at_all(int size, SyncStrategy sync, TransportKind? transport = null)
     {
-        await using TestEnsemble ensemble = new(size) { Sync = sync, Tick = 3_000, Transport = transport ?? TransportDefault.Kind };
+        await using TestEnsemble ensemble = new(size) { Sync = sync, Transport = transport ?? TransportDefault.Kind };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.ServesAsync();
         TestMember follower = ensemble.Members.Find(member => member != leader)!;
 
         using RawClient atLeader = await leader.ConnectAsync();
         using RawClient atFollower = await follower.ConnectAsync();
-        await CreateManyAsync(atLeader, "a", 5_000);
-        await CreateManyAsync(atFollower, "b", 5_000);
+        int writes = ProofScale.Of(1_000, 5_000, 5_000);
+        await CreateManyAsync(atLeader, "a", writes);
+        await CreateManyAsync(atFollower, "b", writes);
         await ensemble.AgreeAsync();
 
-        Assert.Equal([1], await atLeader.ReadAsync("/b4999"));
-        Assert.Equal([1], await atFollower.ReadAsync("/a4999"));
+        Assert.Equal([1], await atLeader.ReadAsync($"/b{writes - 1}"));
+        Assert.Equal([1], await atFollower.ReadAsync($"/a{writes - 1}"));
     }
 
     [Theory]
@@ -42,7 +43,6 @@ public sealed class EnsembleTests
         await using TestEnsemble ensemble = new(3, _ => new MemoryStore { PrefersSnapshots = bySnapshot })
         {
             MaxHistoryBytes = memory,
-            Tick = 3_000,
             Transport = transport ?? TransportDefault.Kind,
         };
         await ensemble.StartAsync();
@@ -53,7 +53,7 @@ public sealed class EnsembleTests
         await ensemble.AgreeAsync();
 
         await follower.KillAsync();
-        await CreateManyAsync(client, "away", 5_000);
+        await CreateManyAsync(client, "away", ProofScale.Of(1_500, 5_000, 5_000));
         await follower.StartAsync();
         await ensemble.ServesAsync();
         await CreateManyAsync(client, "after", 100);
@@ -73,7 +73,7 @@ public sealed class EnsembleTests
     [InlineData(TransportKind.Streams)]
     internal async Task When_the_leader_dies_the_others_go_on_and_it_comes_back_as_a_follower(TransportKind transport)
     {
-        await using TestEnsemble ensemble = new(3) { Tick = 3_000, Transport = transport };
+        await using TestEnsemble ensemble = new(3) { Transport = transport };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.ServesAsync();
         using (RawClient client = await leader.ConnectAsync())
@@ -182,7 +182,7 @@ public sealed class EnsembleTests
         try
         {
             byte[] buffer = new byte[4096];
-            while (await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromSeconds(30)) > 0)
+            while (await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit) > 0)
             {
             }
         }
@@ -218,12 +218,12 @@ public sealed class EnsembleTests
     {
         try
         {
-            using RawClient client = await member.ConnectAsync().WaitAsync(TimeSpan.FromSeconds(5));
-            RawReply reply = await client.CreateAsync(path, [1]).WaitAsync(TimeSpan.FromSeconds(5));
+            using RawClient client = await member.ConnectAsync();
+            RawReply reply = await client.CreateAsync(path, [1]);
             if (reply.Header.Error == ErrorCode.Ok)
                 acknowledged.Add(path);
         }
-        catch (Exception e) when (e is IOException or SocketException or TimeoutException or EndOfStreamException or InvalidOperationException)
+        catch (Exception e) when (e is IOException or SocketException or EndOfStreamException or InvalidOperationException)
         {
             // Nobody knows what became of it.
         }

@@ -10,8 +10,6 @@ namespace Coordination.Server.Tests.Hosting.Ensemble;
 /// </summary>
 public sealed class HangingDiskTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -19,7 +17,7 @@ public sealed class HangingDiskTests
     {
         using ManualResetEventSlim hangs = new();
         using ManualResetEventSlim answers = new();
-        await using TestEnsemble ensemble = new(3) { Sync = SyncStrategy.InPlace, Tick = 20_000 };
+        await using TestEnsemble ensemble = new(3) { Sync = SyncStrategy.InPlace };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.ServesAsync();
         TestMember follower = ensemble.Members.Find(member => member != leader)!;
@@ -33,10 +31,10 @@ public sealed class HangingDiskTests
             slow.Store.Flushing = () =>
             {
                 hangs.Set();
-                answers.Wait(Patience);
+                answers.Wait(Hang.Limit);
             };
             Assert.Equal(ErrorCode.Ok, (await atQuick.CreateAsync("/meanwhile", [2])).Header.Error);
-            Assert.True(hangs.Wait(Patience, TestContext.Current.CancellationToken));
+            Assert.True(hangs.Wait(Hang.Limit, TestContext.Current.CancellationToken));
             Assert.Equal([1], await atSlow.ReadAsync("/before"));
 
             // No tree is ahead of its disk.

@@ -18,7 +18,7 @@ public sealed class ManyIdentitiesTests
     [Fact]
     public async Task A_write_with_too_many_fails_and_the_link_stays_for_everybody_else()
     {
-        await using TestEnsemble ensemble = new(2) { Tick = 1_000 };
+        await using TestEnsemble ensemble = new(2);
         await ensemble.StartAsync();
         TestMember leader = await ensemble.ServesAsync();
         using RawClient client = await leader.ConnectAsync();
@@ -42,7 +42,7 @@ public sealed class ManyIdentitiesTests
         byte[] buffer = new byte[4096];
         while (found.Count < 5)
         {
-            int count = await link.ReadAsync(buffer, TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+            int count = await link.ReadAsync(buffer, TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
             Assert.NotEqual(0, count);
             received = TakeTransactions([.. received, .. buffer.AsSpan(0, count)], found);
         }

@@ -50,7 +50,7 @@ public sealed class QuietFollowerTests
         time.Pass(5);
         await Eventually.HoldsAsync(
             () => Task.FromResult(replica.LastProcessed == last),
-            TimeSpan.FromSeconds(30),
+            Hang.Limit,
             () => $"{replica.LastProcessed} instead of {last}",
             TestContext.Current.CancellationToken);
         writer.Dispose();

@@ -16,7 +16,7 @@ public sealed class SlowLearnerTests
     [InlineData(TransportKind.Streams)]
     internal async Task A_learner_that_does_not_read_is_cut_off_and_holds_up_nobody(TransportKind transport)
     {
-        await using TestEnsemble ensemble = new(2) { MaxBacklogBytes = 1 << 20, Tick = 3_000, Transport = transport };
+        await using TestEnsemble ensemble = new(2) { MaxBacklogBytes = 1 << 20, Transport = transport };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.ServesAsync();
         using Socket observer = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 };
@@ -28,7 +28,7 @@ public sealed class SlowLearnerTests
         await Eventually.HoldsAsync(
             () => Task.FromResult(leader.Log.Any(static line => line.Contains("its send backlog of", StringComparison.Ordinal)
                 || line.Contains("bytes unread (limit", StringComparison.Ordinal))),
-            TimeSpan.FromSeconds(30),
+            Hang.Limit,
             () => string.Join('\n', leader.Log.TakeLast(20)),
             TestContext.Current.CancellationToken);
 
@@ -89,7 +89,7 @@ public sealed class SlowLearnerTests
                     }
                 }
 
-                int count = await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+                int count = await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
                 Assert.NotEqual(0, count);
                 received = [.. received, .. buffer.AsSpan(0, count)];
             }

@@ -3,14 +3,13 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Consensus;
 using Coordination.Server.Threading;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
 /// <summary>Members in this process, with real links between learners and leader; their votes are carried in memory.</summary>
 internal sealed class TestEnsemble : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly Dictionary<long, int> _ports = [];
     private readonly Dictionary<(long Viewer, long Sid), int> _detours = [];
 
@@ -27,6 +26,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
     public TestEnsemble(QuorumConfiguration configuration, long ours)
     {
         Configuration = configuration;
+        Time = TimeProvider.System;
         _ports[ours] = configuration.Find(ours)!.Addresses[0].QuorumPort;
         Members.Add(new TestMember(this, ours, new MemoryStore()));
     }
@@ -48,7 +48,10 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
     public TransportKind Transport { get; init; } = TransportDefault.Kind;
 
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    /// <summary>With the default clock, no session expires and no member times another one out.</summary>
+    public TimeProvider Time { get; init; } = new FakeTimeProvider();
+
+    public bool IsTimeGiven => Time is FakeTimeProvider;
 
     public int QuorumPortOf(long sid) => _ports[sid];
 
@@ -61,6 +64,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
         Tick = Tick,
         InitLimit = 40,
         SyncLimit = 10,
+        WaitsForSilentPeers = IsTimeGiven,
         MaxHistoryBytes = MaxHistoryBytes,
         MaxBacklogBytes = MaxBacklogBytes,
     };
@@ -96,7 +100,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
                 return leader is not null;
             },
-            Patience,
+            Hang.Limit,
             Report,
             TestContext.Current.CancellationToken);
         return leader!;
@@ -114,7 +118,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
                     states.Add(await member.LookAsync(static replica => (replica.LastProcessed, replica.State.Tree.Digest)));
                 return states.TrueForAll(state => state == states[0]) && states[0].Zxid >= atLeast;
             },
-            Patience,
+            Hang.Limit,
             () => $"{string.Join(", ", states)}\n{Report()}",
             TestContext.Current.CancellationToken);
     }

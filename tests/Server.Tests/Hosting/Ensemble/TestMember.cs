@@ -14,6 +14,7 @@ using Coordination.Server.Storage;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
@@ -23,7 +24,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
     /// <summary>Milliseconds. A raw client sends no heartbeats, however long a test does something else.</summary>
     public const int SessionTimeout = 60_000;
 
-    private readonly LineLogger _logger = new();
+    private readonly FakeLoggerProvider _logger = new();
     private ServerMetrics? _metrics;
     private ITransport? _clients;
     private ReplicaLoop? _loop;
@@ -33,7 +34,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
 
     public MemoryStore Store => store;
 
-    public IReadOnlyCollection<string> Log => _logger.Lines;
+    public IReadOnlyCollection<string> Log => _logger.Lines();
 
     public bool IsUp => _loop is not null;
 
@@ -41,8 +42,10 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
 
     public async Task StartAsync()
     {
-        MonotonicClock clock = new(ensemble.Time);
-        PollingThread? poll = ensemble.Transport == TransportKind.Polling && NativeLinux.IsEnabled ? new(clock) : null;
+        MonotonicClock clock = new(ensemble.Time, ensemble.IsTimeGiven);
+        MonotonicClock sleeping = clock.IsGiven ? MonotonicClock.Real : clock;
+        PollingThread? poll = ensemble.Transport == TransportKind.Polling && NativeLinux.IsEnabled ? new(sleeping) : null;
+        ILoopRunner runner = poll ?? (ILoopRunner)new DedicatedThreadRunner(sleeping);
         RecoveredState state = store.Recover();
         ZabStart start = new(state.LastZxid, store.Accepted, store.Current, ensemble.ConfigurationOf(sid));
         Replica replica = new(
@@ -68,7 +71,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
                 new HashSet<string> { "*" }, new CommandContext(replica, null!, new CoordinationServerOptions(), _metrics, clock, new TraceMask())),
             Chance = static () => 0.5,
             Storage = null!,
-            Runner = poll ?? (ILoopRunner)new DedicatedThreadRunner(clock),
+            Runner = clock.IsGiven ? new ManualTimeRunner(runner, clock, isMember: true) : runner,
             Reserve = new DiskReserve(PhysicalDisk.Instance, new StorageOptions { DataDirectory = Path.GetTempPath() }, 0),
             Sync = ensemble.Sync,
             Member = new MemberDependencies
@@ -76,7 +79,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
                 Log = store,
                 Store = store,
                 Poll = poll,
-                Links = new LearnerTransportOptions { ConnectLimit = TimeSpan.FromSeconds(5), KeepAlive = true },
+                Links = new LearnerTransportOptions { ConnectLimit = TimeSpan.FromSeconds(5), KeepAlive = true, Time = clock.Provider },
                 Notify = Notify,
                 MaxData = QuorumPacket.DefaultMaxData,
             },

@@ -9,13 +9,14 @@ namespace Coordination.Server.Tests.Hosting.Traffic;
 /// <summary>The words that list every session, asked of a server with many.</summary>
 public sealed class DumpTests
 {
-    private const int Sessions = 10_000;
     private const int Slice = 32 << 10;
 
+    private static readonly int Sessions = ProofScale.Of(3_000, 10_000, 10_000);
+
     [Theory]
-    [InlineData("dump", 2 * Sessions)]
-    [InlineData("cons", Sessions)]
-    public void Ten_thousand_sessions_are_told_in_slices_between_which_others_are_served(string word, int least)
+    [InlineData("dump", 2)]
+    [InlineData("cons", 1)]
+    public void Thousands_of_sessions_are_told_in_slices_between_which_others_are_served(string word, int linesPerSession)
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Sessions).Select(_ => server.Connect())];
@@ -42,7 +43,7 @@ public sealed class DumpTests
         Assert.True(asker.IsClosed);
         string answer = Encoding.UTF8.GetString(asker.Transcript.ToArray());
         Assert.InRange(turns, answer.Length / Slice, (answer.Length / Slice) + 2);
-        Assert.True(answer.Count(static c => c == '\n') >= least);
+        Assert.True(answer.Count(static c => c == '\n') >= linesPerSession * Sessions);
         foreach (ScriptedConnection client in clients)
             Assert.Contains($":{client.RemoteAddress.Port}", answer, StringComparison.Ordinal);
     }

@@ -9,6 +9,7 @@ using Coordination.Server.Storage;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 

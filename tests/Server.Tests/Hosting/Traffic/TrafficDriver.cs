@@ -8,13 +8,15 @@ using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
 /// <summary>Turns of a server without threads, sockets, disk or clock: what a turn does, and when, is the test's to say.</summary>
 internal sealed class TrafficDriver : IDisposable
 {
-    private readonly LineLogger _logger = new();
+    private readonly FakeLoggerProvider _logger = new();
     private readonly ILoggerFactory _loggers;
     private List<LoopInput> _posted = [];
     private int _connections;
@@ -59,7 +61,7 @@ internal sealed class TrafficDriver : IDisposable
     /// <summary>Whether sessions expire.</summary>
     public bool Ticks { get; set; }
 
-    public IReadOnlyCollection<string> Log => _logger.Lines;
+    public IReadOnlyCollection<string> Log => _logger.Lines();
 
     /// <summary>Whether another turn has something to do.</summary>
     public bool HasWaiting => _posted.Count > 0 || Replica.HasWaitingAnswers;

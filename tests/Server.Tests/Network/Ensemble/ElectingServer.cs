@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Coordination.Protocol;
 using Coordination.Server.Consensus.Election;
 using Coordination.Server.Network.Ensemble;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
@@ -23,8 +24,11 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
     public ElectingServer(long id, ElectionTransportOptions? options = null)
     {
         _id = id;
-        _transport = new ElectionTransport(options ?? new ElectionTransportOptions { MyId = id }, this, TimeProvider.System);
+        _transport = new ElectionTransport(options ?? new ElectionTransportOptions { MyId = id }, this, Time);
     }
+
+    /// <summary>The clock for connect and handshake timeouts.</summary>
+    public FakeTimeProvider Time { get; } = new();
 
     public int Port { get; private set; }
 

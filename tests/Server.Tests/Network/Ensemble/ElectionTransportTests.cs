@@ -6,14 +6,13 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Consensus.Election;
 using Coordination.Server.Network;
 using Coordination.Server.Network.Ensemble;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
 /// <summary>Elections over loopback, and what a stranger at the port can do.</summary>
 public sealed class ElectionTransportTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
@@ -24,7 +23,7 @@ public sealed class ElectionTransportTests
             server.Begin(servers.Configuration, Zxid.Create(1, id == 2 ? 9u : 4u), 1);
         foreach ((long id, ElectingServer server) in servers.All)
         {
-            ElectionOutcome outcome = await server.Outcome.WaitAsync(Patience);
+            ElectionOutcome outcome = await server.Outcome.WaitAsync(Hang.Limit);
             Assert.Equal((2, id == 2 ? PeerState.Leading : PeerState.Following), (outcome.Vote.Leader, outcome.State));
         }
     }
@@ -38,7 +37,7 @@ public sealed class ElectionTransportTests
         foreach (ElectingServer server in servers.All.Values)
             server.Begin(servers.Configuration);
         foreach (ElectingServer server in servers.All.Values)
-            Assert.Equal(latecomer == 3 ? 2 : 3, (await server.Outcome.WaitAsync(Patience)).Vote.Leader);
+            Assert.Equal(latecomer == 3 ? 2 : 3, (await server.Outcome.WaitAsync(Hang.Limit)).Vote.Leader);
         foreach (ElectingServer server in servers.All.Values)
             server.Establish(1);
 
@@ -46,7 +45,7 @@ public sealed class ElectionTransportTests
         late.Begin(servers.Configuration, Zxid.Create(7, 7), 7);
         Assert.Equal(
             (PeerState.Following, latecomer == 3 ? 2 : 3L, 1L),
-            ((await late.Outcome.WaitAsync(Patience)).State, late.Election.Current.Leader, late.Election.Current.PeerEpoch));
+            ((await late.Outcome.WaitAsync(Hang.Limit)).State, late.Election.Current.Leader, late.Election.Current.PeerEpoch));
     }
 
     [Fact]
@@ -56,13 +55,13 @@ public sealed class ElectionTransportTests
         foreach (ElectingServer server in servers.All.Values)
             server.Begin(servers.Configuration);
         foreach (ElectingServer server in servers.All.Values)
-            await server.Outcome.WaitAsync(Patience);
+            await server.Outcome.WaitAsync(Hang.Limit);
 
         await servers.RemoveAsync(3);
         foreach (ElectingServer server in servers.All.Values)
             server.Begin(servers.Configuration);
         foreach (ElectingServer server in servers.All.Values)
-            Assert.Equal(2, (await server.Outcome.WaitAsync(Patience)).Vote.Leader);
+            Assert.Equal(2, (await server.Outcome.WaitAsync(Hang.Limit)).Vote.Leader);
     }
 
     [Fact]
@@ -76,10 +75,10 @@ public sealed class ElectionTransportTests
         using (Socket asking = await DialAsync(server.Port))
         {
             await asking.SendAsync(Greeting(1, PortOf(home)));
-            Assert.Equal(0, await asking.ReceiveAsync(new byte[1]).WaitAsync(Patience));
+            Assert.Equal(0, await asking.ReceiveAsync(new byte[1]).WaitAsync(Hang.Limit));
         }
 
-        using Socket called = await home.AcceptAsync().WaitAsync(Patience);
+        using Socket called = await home.AcceptAsync().WaitAsync(Hang.Limit);
         byte[] expected = Greeting(3, server.Port);
         Assert.Equal(expected, await ReadAsync(called, expected.Length));
         ElectionNotification vote = await ReadNotificationAsync(called);
@@ -114,7 +113,7 @@ public sealed class ElectionTransportTests
         byte[] looking = ElectionConnection.Encode(new(PeerState.Looking, 3, Zxid.Zero, 1, 0, 2, configuration.ToString()));
         foreach (byte[] piece in Greeting(3, 1).Concat(looking).Concat(vote).Chunk(7))
             await peer.SendAsync(piece);
-        Assert.Equal(3, (await server.Outcome.WaitAsync(Patience)).Vote.Leader);
+        Assert.Equal(3, (await server.Outcome.WaitAsync(Hang.Limit)).Vote.Leader);
     }
 
     [Theory]
@@ -151,18 +150,20 @@ public sealed class ElectionTransportTests
         await peer.SendAsync(Greeting(3, 1));
         await peer.SendAsync((byte[])[0, 0, 0, 2, 1, 1, 0, 0, 0, 27, .. new byte[27]]);
         await peer.SendAsync(ElectionConnection.Encode(new(PeerState.Looking, 3, Zxid.Zero, 1, 0, 2, configuration.ToString())));
-        Assert.Equal(3, (await server.Outcome.WaitAsync(Patience)).Vote.Leader);
+        Assert.Equal(3, (await server.Outcome.WaitAsync(Hang.Limit)).Vote.Leader);
     }
 
     [Fact]
     public async Task Who_does_not_say_who_it_is_is_closed_in_time()
     {
-        await using var server = new ElectingServer(1, new ElectionTransportOptions { MyId = 1, HandshakeTimeout = TimeSpan.FromMilliseconds(100) });
+        await using var server = new ElectingServer(1);
         await server.ListenAsync();
         server.Begin(Configuration((1, server.Port), (3, 1)));
         using Socket silent = await DialAsync(server.Port);
         await silent.SendAsync(Greeting(3, 1).AsMemory(0, 12));
-        await ReadToEndAsync(silent);
+        Task closed = ReadToEndAsync(silent);
+        await server.Time.AdvanceUntilAsync(closed, TimeSpan.FromSeconds(10));
+        await closed;
     }
 
     [Fact]
@@ -179,7 +180,7 @@ public sealed class ElectionTransportTests
             1, new ElectionTransportOptions { MyId = 1, BindAttempts = 0, BindPause = TimeSpan.FromMilliseconds(10) });
         Task listening = patient.ListenAsync(port);
         holder.Dispose();
-        await listening.WaitAsync(Patience);
+        await listening.WaitAsync(Hang.Limit);
     }
 
     /// <summary>A list of members may name every interface for a server, and its address later, with the same port.</summary>
@@ -228,7 +229,7 @@ public sealed class ElectionTransportTests
     private static async Task<Socket> DialAsync(int port)
     {
         Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(IPAddress.Loopback, port).WaitAsync(Patience);
+        await socket.ConnectAsync(IPAddress.Loopback, port).WaitAsync(Hang.Limit);
         return socket;
     }
 
@@ -246,7 +247,7 @@ public sealed class ElectionTransportTests
         byte[] bytes = new byte[count];
         for (int at = 0; at < count;)
         {
-            int read = await socket.ReceiveAsync(bytes.AsMemory(at)).AsTask().WaitAsync(Patience);
+            int read = await socket.ReceiveAsync(bytes.AsMemory(at)).AsTask().WaitAsync(Hang.Limit);
             Assert.NotEqual(0, read);
             at += read;
         }
@@ -265,7 +266,7 @@ public sealed class ElectionTransportTests
         byte[] bytes = new byte[1024];
         try
         {
-            while (await socket.ReceiveAsync(bytes).WaitAsync(Patience) > 0)
+            while (await socket.ReceiveAsync(bytes).WaitAsync(Hang.Limit) > 0)
             {
             }
         }

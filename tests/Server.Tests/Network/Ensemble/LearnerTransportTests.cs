@@ -7,6 +7,7 @@ using Coordination.Server.Network;
 using Coordination.Server.Network.Ensemble;
 using Coordination.Server.Threading;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
@@ -14,8 +15,8 @@ namespace Coordination.Server.Tests.Network.Ensemble;
 public sealed class LearnerTransportTests : IAsyncDisposable
 {
     private static readonly IPEndPoint AnyPort = new(IPAddress.Loopback, 0);
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
+    private readonly FakeTimeProvider _time = new();
     private readonly RecordedEvents _events = new();
     private readonly List<Socket> _sockets = [];
     private PollingThread? _thread;
@@ -64,7 +65,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
                 await DialAsync(observers);
                 return await _events.NextAsync() is "observer";
             },
-            Limit, static () => "The port stays full.", Cancellation);
+            Hang.Limit, static () => "The port stays full.", Cancellation);
     }
 
     /// <summary>A member list may first give a server the wildcard address, and later its real address with the same port.</summary>
@@ -112,8 +113,12 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     [InlineData(true)]
     public async Task A_connection_whose_handshake_times_out_is_closed_and_never_reported(bool isForObservers)
     {
-        ScriptedSecurity security = new(static (_, limit) => Task.Delay(Timeout.Infinite, limit));
-        LearnerTransport transport = Create(TransportKind.Polling, new() { Security = security, ConnectLimit = TimeSpan.FromMilliseconds(50) });
+        ScriptedSecurity security = new((_, limit) =>
+        {
+            _time.Advance(new LearnerTransportOptions().ConnectLimit);
+            return Task.Delay(Timeout.Infinite, limit);
+        });
+        LearnerTransport transport = Create(TransportKind.Polling, new() { Security = security });
         IPEndPoint port = transport.Start(AnyPort, isForObservers);
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
@@ -121,7 +126,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
         SocketException error = await Assert.ThrowsAsync<SocketException>(async () =>
         {
             await socket.ConnectAsync(port, Cancellation);
-            await socket.ReceiveAsync(new byte[1], Cancellation).AsTask().WaitAsync(Limit, Cancellation);
+            await socket.ReceiveAsync(new byte[1], Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
         });
         Assert.Equal(SocketError.ConnectionReset, error.SocketErrorCode);
         Assert.Empty(_events.Connections);
@@ -134,7 +139,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     {
         ScriptedSecurity security = new((server, _) => server == 7 && failures-- > 0 ? throw new IOException("wrong certificate") : Task.CompletedTask);
         LearnerTransport transport = Create(
-            TransportKind.Polling, new() { Security = security, Tries = 2, Pause = TimeSpan.Zero, ConnectLimit = Limit });
+            TransportKind.Polling, new() { Security = security, Tries = 2, Pause = TimeSpan.Zero });
         using Socket leader = Listener.Bind(AnyPort, "test port");
 
         transport.Connect(7, [new HostPort("127.0.0.1", ((IPEndPoint)leader.LocalEndPoint!).Port)]);
@@ -150,7 +155,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
             _thread = new PollingThread(new MonotonicClock(TimeProvider.System));
         }
 
-        _transport = new LearnerTransport(_thread, _events, options);
+        _transport = new LearnerTransport(_thread, _events, options with { Time = _time });
         _thread?.Start(static () => false, static () => { });
         return _transport;
     }

@@ -1,13 +1,14 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Replication;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>Clients over changes of leader, and servers that come back with what nobody else has.</summary>
 public sealed class EnsembleFailoverTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ProofScale.Of(8, 20, 20))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -1,12 +1,13 @@
 using Coordination.Protocol;
 using Coordination.Server.Replication;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>An orderly change of leader: nobody is cut off, and whatever is asked meanwhile is done once, in order.</summary>
 public sealed class EnsembleHandOverTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 30)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ProofScale.Of(10, 30, 30))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -2,6 +2,7 @@ using System.Net;
 using Coordination.Protocol;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -11,7 +12,7 @@ public sealed class EnsembleAuditTests
     public async Task A_write_is_logged_by_its_clients_member_and_an_ephemeral_deletion_by_every_member()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        using var log = new LineLogger();
+        using var log = new FakeLoggerProvider();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(log));
         var options = new EmbeddedEnsembleOptions
         {
@@ -30,12 +31,12 @@ public sealed class EnsembleAuditTests
         string closed = $"Session 0x{client.Session.SessionId:x} closed";
         await Eventually.HoldsAsync(
             () => Count("OrExpire\tznode=/e0000000000\t") == 3 && Count(closed) > 0,
-            TimeSpan.FromMinutes(1), () => string.Join('\n', log.Lines), cancellation);
+            TimeSpan.FromMinutes(1), () => string.Join('\n', log.Lines()), cancellation);
 
         Assert.Equal(1, Count("operation=create\tznode=/e0000000000\tznode_type=ephemeral_sequential\tresult=success"));
         Assert.Equal(1, Count("operation=create\tznode=/none/a\tznode_type=persistent\tresult=failure"));
         Assert.Equal(1, Count(closed));
 
-        int Count(string text) => log.Lines.Count(line => line.Contains(text, StringComparison.Ordinal));
+        int Count(string text) => log.Lines().Count(line => line.Contains(text, StringComparison.Ordinal));
     }
 }

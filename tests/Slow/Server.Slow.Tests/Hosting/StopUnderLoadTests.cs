@@ -41,7 +41,7 @@ public sealed class StopUnderLoadTests : IDisposable
         int rounds = ProofScale.Of(3, 3, 5);
         for (int round = 0; round < rounds; round++)
         {
-            TestServer server = await TestServer.StartAsync(options, disk).WaitAsync(Limit);
+            TestServer server = await TestServer.StartAsync(options, disk, time: TimeProvider.System).WaitAsync(Limit);
             await VerifyAsync(server);
             Task[] writers = [.. Enumerable.Range(0, Writers).Select(number => Task.Run(() => WriteAsync(server, number)))];
             await WrittenAsync(20 + (round * 7));
@@ -71,7 +71,7 @@ public sealed class StopUnderLoadTests : IDisposable
             CoordinationServerOptions options = TestServer.Options(directory.Path, transport);
             options.TickTime = TimeSpan.FromMilliseconds(1);
             options.Sync = SyncStrategy.Thread;
-            TestServer server = await TestServer.StartAsync(options).WaitAsync(Limit);
+            TestServer server = await TestServer.StartAsync(options, time: TimeProvider.System).WaitAsync(Limit);
             for (int i = 0; i < 60; i++)
             {
                 using RawClient client = await server.ConnectAsync(30 + i);
@@ -87,7 +87,7 @@ public sealed class StopUnderLoadTests : IDisposable
     public async Task Whoever_loses_patience_with_a_stop_has_it_at_once_and_in_order()
     {
         FailingDisk disk = new() { Delay = static () => 20 };
-        TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), disk).WaitAsync(Limit);
+        TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), disk, time: TimeProvider.System).WaitAsync(Limit);
         using RawClient client = await server.ConnectAsync();
         for (int i = 0; i < 50; i++)
             await client.SendAsync(OpCode.Create, RawRequests.Create($"/n{i}", []));
@@ -107,7 +107,7 @@ public sealed class StopUnderLoadTests : IDisposable
         options.ContainerCheckInterval = TimeSpan.FromSeconds(1);
         options.ContainerMaxNeverUsed = TimeSpan.FromMilliseconds(1);
         options.ContainersPerMinute = 10_000;
-        TestServer server = await TestServer.StartAsync(options, new FailingDisk { Delay = static () => 20 }).WaitAsync(Limit);
+        TestServer server = await TestServer.StartAsync(options, new FailingDisk { Delay = static () => 20 }, time: TimeProvider.System).WaitAsync(Limit);
         using RawClient client = await server.ConnectAsync();
         await client.CallAsync(OpCode.AddWatch, new AddWatchRequest("/", AddWatchMode.PersistentRecursive));
         for (int i = 0; i < Containers; i++)

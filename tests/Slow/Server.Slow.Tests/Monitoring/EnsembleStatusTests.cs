@@ -127,7 +127,7 @@ public sealed class EnsembleStatusTests
     {
         Dictionary<string, double> samples = [];
         await Eventually.HoldsAsync(
-            async () => condition(samples = await host.SamplesAsync()), HttpProbe.Limit, () => string.Join('\n', samples), Cancellation);
+            async () => condition(samples = await host.SamplesAsync()), Hang.Limit, () => string.Join('\n', samples), Cancellation);
         return samples;
     }
 }

@@ -35,10 +35,10 @@ public sealed partial class PrometheusServerTests : IDisposable
         string address = $"127.0.0.1:{LoopbackPort.Free()}";
         await using RunningProcess prometheus = RunningProcess.Start(
             Peers.Prometheus, [$"--config.file={configuration}", $"--web.listen-address={address}", $"--storage.tsdb.path={_directory.Path}/tsdb"]);
-        await prometheus.WaitForTextAsync("Server is ready to receive web requests", HttpProbe.Limit, Cancellation);
+        await prometheus.WaitForTextAsync("Server is ready to receive web requests", Hang.Limit, Cancellation);
 
         await Eventually.HoldsAsync(
-            async () => await QueryAsync("max_over_time(up[5m])") == "1", HttpProbe.Limit, () => prometheus.Error, Cancellation);
+            async () => await QueryAsync("max_over_time(up[5m])") == "1", Hang.Limit, () => prometheus.Error, Cancellation);
         Assert.Equal("6", await QueryAsync("max_over_time(znode_count[5m])"));
         Assert.Equal("1", await QueryAsync("""max_over_time(write_per_namespace_count{key="ü \"x\"\\"}[5m])"""));
         Assert.Equal($"{(await server.Host.SamplesAsync()).Count}", await QueryAsync("max_over_time(scrape_samples_scraped[5m])"));
@@ -80,7 +80,7 @@ public sealed partial class PrometheusServerTests : IDisposable
         {
             Dictionary<string, double> samples = await (await ensemble.WaitForLeaderAsync(Cancellation)).Host!.SamplesAsync();
             return (missing = [.. missing.Except(samples.Keys.Select(static key => key.Split('{')[0]))]).Length == 0;
-        }, HttpProbe.Limit, () => string.Join(' ', missing), Cancellation);
+        }, Hang.Limit, () => string.Join(' ', missing), Cancellation);
     }
 
     private static string FindRoot()

@@ -16,17 +16,17 @@ public sealed class StuckServerTests : IDisposable
     [Fact]
     public async Task Requests_fail_instead_of_hanging_while_the_loop_is_stuck()
     {
-        await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
+        await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path), time: TimeProvider.System);
         using ManualResetEventSlim released = new();
         TaskCompletionSource stuck = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task blocking = Task.Run(() => server.Host.CallAsync((_, _) => stuck.TrySetResult() && released.Wait(2 * HttpProbe.Limit)));
+        Task blocking = Task.Run(() => server.Host.CallAsync((_, _) => stuck.TrySetResult() && released.Wait(2 * Hang.Limit)));
         try
         {
-            await stuck.Task.WaitAsync(HttpProbe.Limit, TestContext.Current.CancellationToken);
+            await stuck.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
             HttpEndpoints http = server.Host.Http!;
             string admin = $"http://{http.AdminEndpoint}";
             string[] urls = [$"http://{http.MetricsEndpoint}/metrics", $"{admin}/health/live", $"{admin}/health/ready", $"{admin}/commands/cons"];
-            HttpReply[] replies = await Task.WhenAll(urls.Select(static url => HttpProbe.SendOnceAsync(HttpMethod.Get, url)));
+            HttpReply[] replies = await Task.WhenAll(urls.Select(static url => HttpProbe.SendAsync(HttpMethod.Get, url)));
             Assert.All(replies, static reply => Assert.Equal(HttpStatusCode.ServiceUnavailable, reply.Status));
             Assert.All(replies, static reply => Assert.Contains("did not respond", reply.Text, StringComparison.Ordinal));
         }
@@ -48,7 +48,7 @@ public sealed class StuckServerTests : IDisposable
         using ManualResetEventSlim released = new();
         try
         {
-            disk.Delay = () => released.Wait(2 * HttpProbe.Limit) ? 0 : 1;
+            disk.Delay = () => released.Wait(2 * Hang.Limit) ? 0 : 1;
             await client.SendAsync(OpCode.Create, RawRequests.Create("/a", []));
             await server.Host.AwaitReplyAsync("/health/ready", HttpStatusCode.ServiceUnavailable, "fsync");
             Assert.Equal(0, (await server.Host.SamplesAsync())["ready"]);

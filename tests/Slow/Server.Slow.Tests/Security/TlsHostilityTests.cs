@@ -5,6 +5,7 @@ using Coordination.Protocol;
 using Coordination.Server.Network;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
@@ -36,7 +37,7 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task Who_falls_silent_within_a_handshake_is_cut()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4));
+        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4), TimeProvider.System);
         using RawClient silent = await RawClient.DialAsync(world.Secure);
         using RawClient client = await RawClient.DialAsync(world.Secure);
         await client.SendBytesAsync(HalfHello);
@@ -49,7 +50,7 @@ public sealed class TlsHostilityTests
     public async Task Half_handshakes_on_all_slots_lock_nobody_out()
     {
         const int Slots = 4;
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots);
+        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
         List<RawClient> silent = [];
         for (int i = 0; i < 10 * Slots; i++)
         {
@@ -167,7 +168,7 @@ public sealed class TlsHostilityTests
             options.Tls.KeyStore.Location = w.Directory.Combine("server.pem");
             options.Tls.ReloadCertificates = true;
             TestAuthority.WritePem(options.Tls.KeyStore.Location, w.Authority.Issue("CN=first"));
-        });
+        }, TimeProvider.System);
         string file = world.Directory.Combine("server.pem");
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
         using RawClient old = await world.ConnectAsync(bob);

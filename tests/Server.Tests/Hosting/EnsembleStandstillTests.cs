@@ -1,0 +1,116 @@
+using System.Net;
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>Members detect their own pauses on the real clock, so these tests run alone.</summary>
+[Collection(nameof(Alone))]
+public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposable
+{
+    private readonly MemberLog _log = new();
+
+    public void Dispose()
+    {
+        output.WriteLine(_log.ToString());
+        _log.Dispose();
+    }
+
+    /// <summary>It hears of them in the answers to its pings, and has asked nobody meanwhile.</summary>
+    [Fact]
+    public async Task Sessions_at_a_follower_outlive_a_standstill_of_the_leader()
+    {
+        await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions
+        {
+            TickTime = TimeSpan.FromMilliseconds(100),
+            SyncLimit = 100,
+            Configure = static (_, options) => options.Ensemble.HeartbeatTimeout = TimeSpan.FromSeconds(10),
+        });
+
+        // When a busy machine holds the client up, its session ends rightly, and the trial has shown nothing.
+        int trial = 1;
+        while (!await OutlivesStandstillAsync(ensemble, trial))
+            Assert.True(++trial <= 5, "The client was never in time.");
+    }
+
+    /// <returns>False if the session has ended, and the client had been silent for half of its timeout.</returns>
+    private static async Task<bool> OutlivesStandstillAsync(EmbeddedEnsemble ensemble, int trial)
+    {
+        const int Timeout = 600;
+        EmbeddedMember leader = ensemble.Leader!;
+        EmbeddedMember follower = ensemble.Members.First(member => member != leader);
+        using RawClient onlooker = await ConnectAsync(follower, 30_000);
+        long answeredAt = Environment.TickCount64;
+        long silence = 0;
+        try
+        {
+            using RawClient client = await ConnectAsync(follower, Timeout);
+            await LeaveBehindAsync(follower, $"/gone-{trial}", Timeout);
+
+            await ensemble.PauseAsync(leader.Id);
+            for (int i = 0; i < 15; i++)
+                await BeatAsync(client);
+            await ensemble.ResumeAsync(leader.Id);
+
+            // Now the leader looks after sessions again.
+            while (await onlooker.ReadAsync($"/gone-{trial}") is not null)
+                await BeatAsync(client);
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/here-{trial}", [])).Header.Error);
+            return true;
+        }
+        catch (Exception e) when (e is not OperationCanceledException && LongestSilence() >= Timeout / 2)
+        {
+            await ensemble.ResumeAsync(leader.Id);
+            return false;
+        }
+
+        async Task BeatAsync(RawClient client)
+        {
+            await client.CallAsync(OpCode.Ping, default(EmptyRecord));
+            LongestSilence();
+            await Task.Delay(Timeout / 10, TestContext.Current.CancellationToken);
+        }
+
+        long LongestSilence()
+        {
+            long now = Environment.TickCount64;
+            silence = Math.Max(silence, now - answeredAt);
+            answeredAt = now;
+            return silence;
+        }
+    }
+
+    /// <summary>As when their host is suspended: nobody was silent for longer than anybody else.</summary>
+    [Fact]
+    public async Task An_ensemble_that_stood_still_as_a_whole_keeps_its_leader()
+    {
+        await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions { TickTime = TimeSpan.FromMilliseconds(100), SyncLimit = 40 });
+        EmbeddedMember leader = ensemble.Leader!;
+        int epoch = leader.Epoch;
+        using RawClient onlooker = await ConnectAsync(leader, 30_000);
+        await LeaveBehindAsync(leader, "/gone", 2_000);
+        await Task.WhenAll(ensemble.Members.Select(member => ensemble.PauseAsync(member.Id).AsTask()));
+        await Task.Delay(5000, TestContext.Current.CancellationToken);
+        await Task.WhenAll(ensemble.Members.Select(member => ensemble.ResumeAsync(member.Id).AsTask()));
+
+        while (await onlooker.ReadAsync("/gone") is not null)
+            await Task.Delay(20, TestContext.Current.CancellationToken);
+        Assert.Equal((leader, epoch), (ensemble.Leader, leader.Epoch));
+    }
+
+    /// <summary>Makes a znode of a session that nobody goes on with: when it is gone, the leader has looked for sessions that have ended.</summary>
+    private static async Task LeaveBehindAsync(EmbeddedMember member, string path, int timeout)
+    {
+        using RawClient client = await ConnectAsync(member, timeout);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, [], CreateMode.Ephemeral)).Header.Error);
+    }
+
+    private static Task<RawClient> ConnectAsync(EmbeddedMember member, int timeout) =>
+        RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), timeout);
+
+    private Task<EmbeddedEnsemble> StartAsync(EmbeddedEnsembleOptions options)
+    {
+        options.LoggerFactory = _log;
+        return EmbeddedEnsemble.StartAsync(3, options, TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
+    }
+}

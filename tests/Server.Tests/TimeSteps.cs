@@ -1,0 +1,16 @@
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Server.Tests;
+
+internal static class TimeSteps
+{
+    /// <summary>Advances a clock until a task completes. Use it when the test cannot observe that the server has started a timeout.</summary>
+    public static Task AdvanceUntilAsync(this FakeTimeProvider time, Task task, TimeSpan step) => Eventually.HoldsAsync(
+        () =>
+        {
+            time.Advance(step);
+            return task.IsCompleted;
+        },
+        Hang.Limit, static () => "Advancing the clock had no effect.", TestContext.Current.CancellationToken);
+}
