@@ -6,6 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>An ensemble of release 0.1.0 is upgraded one member at a time while clients write.</summary>
+[Trait("Category", "Gate")]
 public sealed class RollingUpgradeTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -83,7 +84,7 @@ public sealed class RollingUpgradeTests
         public async Task StopAsync()
         {
             _isStopping = true;
-            await _writing.WaitAsync(ProgramEnsemble.Patience, Cancellation);
+            await _writing.WaitAsync(Hang.Limit, Cancellation);
         }
 
         public async ValueTask DisposeAsync()
