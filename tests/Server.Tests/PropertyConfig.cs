@@ -5,10 +5,7 @@ namespace Coordination.Server.Tests;
 
 internal static class PropertyConfig
 {
-    /// <summary>Checks the same cases on every run. Only the full scale draws a new seed, which a failure prints.</summary>
-    public static Config Of(int cases)
-    {
-        Config config = Config.QuickThrowOnFailure.WithMaxTest(cases).WithQuietOnSuccess(true);
-        return ProofScale.Of(0, 0, 1) == 1 ? config : config.WithReplay(seed: 1, gamma: 0x9E37_79B9_7F4A_7C15);
-    }
+    /// <summary>Checks the cases that <see cref="ProofSeed"/> selects. A failure prints the seed.</summary>
+    public static Config Of(int cases) => Config.QuickThrowOnFailure.WithMaxTest(cases).WithQuietOnSuccess(true)
+        .WithReplay(seed: (ulong)ProofSeed.Value, gamma: 0x9E37_79B9_7F4A_7C15);
 }

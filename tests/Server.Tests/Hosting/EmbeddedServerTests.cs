@@ -11,11 +11,13 @@ namespace Coordination.Server.Tests.Hosting;
 
 public sealed class EmbeddedServerTests
 {
+    private readonly FakeTimeProvider _time = new();
+
     [Fact]
     public async Task It_serves_on_a_free_port_and_leaves_no_directory_behind()
     {
         string directory;
-        await using (EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken))
+        await using (EmbeddedServer server = await StartAsync())
         {
             directory = server.DataDirectory;
             using RawClient client = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
@@ -29,7 +31,7 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_session_can_be_expired_and_takes_its_ephemerals_along()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         using RawClient doomed = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         using RawClient witness = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         await doomed.CreateAsync("/e", [], CreateMode.Ephemeral);
@@ -47,21 +49,32 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_silent_session_expires_after_its_timeout_and_a_pinging_one_does_not()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
         using RawClient silent = await RawClient.ConnectAsync(endpoint, 600);
-        using RawClient pinging = await RawClient.ConnectAsync(endpoint, 5000);
-        Task<byte[]> cut = silent.ReadToEndAsync();
-        while (!cut.IsCompleted)
-            await pinging.CallAsync(OpCode.Ping, default(EmptyRecord));
+        using RawClient pinging = await RawClient.ConnectAsync(endpoint, 600);
+        _time.Advance(TimeSpan.FromMilliseconds(400));
+        await pinging.CallAsync(OpCode.Ping, default(EmptyRecord));
+        _time.Advance(TimeSpan.FromMilliseconds(400));
 
+        Assert.Empty(await silent.ReadToEndAsync());
         Assert.Equal(ErrorCode.Ok, (await pinging.CreateAsync("/alive", [])).Header.Error);
+    }
+
+    /// <summary>The test only waits for the timeout, so a busy machine cannot fail it.</summary>
+    [Fact]
+    public async Task A_silent_session_expires_on_the_system_clock()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        using RawClient silent = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString), 400);
+
+        Assert.Empty(await silent.ReadToEndAsync());
     }
 
     [Fact]
     public async Task Sessions_and_data_survive_a_kill_and_a_restart_on_the_same_port()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
         ConnectResponse session;
         using (RawClient client = await RawClient.ConnectAsync(endpoint, 30_000))
@@ -201,7 +214,7 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_stopped_server_answers_its_callers()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         await server.StopAsync(TestContext.Current.CancellationToken);
         Task asking = server.ExpireSessionAsync(1, TestContext.Current.CancellationToken).AsTask();
 
@@ -215,7 +228,7 @@ public sealed class EmbeddedServerTests
     {
         for (int round = 0; round < 6; round++)
         {
-            EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, TestContext.Current.CancellationToken);
+            EmbeddedServer server = await StartAsync();
             using RawClient client = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString));
             Task[] ends =
             [
@@ -228,4 +241,7 @@ public sealed class EmbeddedServerTests
             Assert.False(Directory.Exists(server.DataDirectory));
         }
     }
+
+    private ValueTask<EmbeddedServer> StartAsync() =>
+        EmbeddedServer.StartAsync(new() { TimeProvider = _time }, TestContext.Current.CancellationToken);
 }

@@ -242,6 +242,7 @@ public sealed class PeerTlsTests : IDisposable
         using X509Certificate2 client = next.Issue("CN=client");
         Assert.False(await world.IsServedAsync(client));
         volume.Update(world.Authority.Issue("CN=renewed"), next.Root);
+        world.Server.Time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.HoldsAsync(() => world.IsServedAsync(client), Hang.Limit, static () => "The new root is not trusted.");
     }
 
