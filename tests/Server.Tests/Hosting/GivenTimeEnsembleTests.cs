@@ -29,7 +29,7 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
         foreach (bool isKilled in (bool[])[false, true, false, true])
         {
             (EmbeddedMember former, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);
-            await (isKilled ? ensemble.KillAsync(former.Id) : ensemble.StopAsync(former.Id)).AsTask().WaitAsync(Hang.Limit);
+            await (isKilled ? ensemble.KillAsync(former.Id).AsTask() : ensemble.StopAsync(former.Id).AsTask()).WaitAsync(Hang.Limit);
             await WaitAsync(ensemble, all => all.Leader?.Epoch > epoch);
             using RawClient writer = await ConnectAsync(ensemble.Leader!);
             RawReply created = await writer.CreateAsync($"/after-{epoch}", [1]);
