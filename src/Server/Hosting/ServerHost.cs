@@ -79,7 +79,7 @@ internal sealed class ServerHost : IAsyncDisposable
                 Member = _member?.SeamsOver(poll),
             });
             Facts = facts;
-            Backups = new BackupService(_loop, disk, storage, options);
+            Backups = new BackupService(_loop, disk, storage, options, _time);
             Status = new StatusSource(_loop, facts);
             Http = options.Admin.IsOn || options.Prometheus.IsOn ? new HttpEndpoints(facts, _loop, Status, Backups, _log, _time) : null;
             _listeners = new ServerListeners(options, surroundings, certificates, _loop, poll);
@@ -159,7 +159,7 @@ internal sealed class ServerHost : IAsyncDisposable
     public Task<T> AskAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Facts));
 
     /// <summary>Transfers leadership to another member. See <see cref="ReplicaLoop.HandOverAsync"/>.</summary>
-    public Task<HandOverOutcome> HandOverAsync(long successor) => _loop.HandOverAsync(successor, Timeout.InfiniteTimeSpan);
+    public Task<HandOverOutcome> HandOverAsync(long successor) => _loop.HandOverAsync(successor, Timeout.InfiniteTimeSpan, _time);
 
     /// <summary>Completes the requests already received, closes all connections and releases the data directory.</summary>
     /// <remarks>A second call, or a call after a kill, waits for the shutdown in progress.</remarks>
@@ -232,8 +232,7 @@ internal sealed class ServerHost : IAsyncDisposable
 
         if (_member is not null)
             await _member.HandOverAsync(_loop);
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Member.Patience);
+        using TimeLimit limit = new(Member.Patience, TimeProvider.System, cancellationToken);
         await _loop.StopAsync(limit.Token);
     }
 
@@ -257,13 +256,13 @@ internal sealed class ServerHost : IAsyncDisposable
         options.Transport == TransportKind.Polling && NativeLinux.IsEnabled;
 
     /// <summary>A clock that advances in real time, for threads that sleep.</summary>
-    private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsGiven ? new MonotonicClock(TimeProvider.System) : clock;
+    private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsGiven ? MonotonicClock.Real : clock;
 
     private static ILoopRunner RunnerOf(ILoopRunner? poll, MonotonicClock clock, bool isMember)
     {
         ILoopRunner runner = poll
             ?? (isMember ? new DedicatedThreadRunner(SleepingClock(clock)) : (ILoopRunner)new PostingThreadRunner(SleepingClock(clock)));
-        return clock.IsGiven ? new ManualTimeRunner(runner, clock) : runner;
+        return clock.IsGiven ? new ManualTimeRunner(runner, clock, isMember) : runner;
     }
 
     private async Task ListenAsync(CoordinationServerOptions options, CancellationToken cancellationToken)

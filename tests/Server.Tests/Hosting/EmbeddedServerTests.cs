@@ -5,16 +5,19 @@ using Coordination.Server.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
 public sealed class EmbeddedServerTests
 {
+    private readonly FakeTimeProvider _time = new();
+
     [Fact]
     public async Task It_serves_on_a_free_port_and_leaves_no_directory_behind()
     {
         string directory;
-        await using (EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken))
+        await using (EmbeddedServer server = await StartAsync())
         {
             directory = server.DataDirectory;
             using RawClient client = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
@@ -28,7 +31,7 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_session_can_be_expired_and_takes_its_ephemerals_along()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         using RawClient doomed = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         using RawClient witness = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
         await doomed.CreateAsync("/e", [], CreateMode.Ephemeral);
@@ -46,21 +49,32 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_silent_session_expires_after_its_timeout_and_a_pinging_one_does_not()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
         using RawClient silent = await RawClient.ConnectAsync(endpoint, 600);
-        using RawClient pinging = await RawClient.ConnectAsync(endpoint, 5000);
-        Task<byte[]> cut = silent.ReadToEndAsync();
-        while (!cut.IsCompleted)
-            await pinging.CallAsync(OpCode.Ping, default(EmptyRecord));
+        using RawClient pinging = await RawClient.ConnectAsync(endpoint, 600);
+        _time.Advance(TimeSpan.FromMilliseconds(400));
+        await pinging.CallAsync(OpCode.Ping, default(EmptyRecord));
+        _time.Advance(TimeSpan.FromMilliseconds(400));
 
+        Assert.Empty(await silent.ReadToEndAsync());
         Assert.Equal(ErrorCode.Ok, (await pinging.CreateAsync("/alive", [])).Header.Error);
+    }
+
+    /// <summary>The test only waits for the timeout, so a busy machine cannot fail it.</summary>
+    [Fact]
+    public async Task A_silent_session_expires_on_the_system_clock()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        using RawClient silent = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString), 400);
+
+        Assert.Empty(await silent.ReadToEndAsync());
     }
 
     [Fact]
     public async Task Sessions_and_data_survive_a_kill_and_a_restart_on_the_same_port()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
         ConnectResponse session;
         using (RawClient client = await RawClient.ConnectAsync(endpoint, 30_000))
@@ -98,7 +112,7 @@ public sealed class EmbeddedServerTests
         TaskCompletionSource stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => stopping.TrySetResult());
         await ((HostedEmbeddedServer)endpoint).Server!.KillAsync();
-        await stopping.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await stopping.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 
@@ -200,11 +214,11 @@ public sealed class EmbeddedServerTests
     [Fact]
     public async Task A_stopped_server_answers_its_callers()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await using EmbeddedServer server = await StartAsync();
         await server.StopAsync(TestContext.Current.CancellationToken);
         Task asking = server.ExpireSessionAsync(1, TestContext.Current.CancellationToken).AsTask();
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => asking.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => asking.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken));
         await server.RestartAsync(TestContext.Current.CancellationToken);
         Assert.False(await server.ExpireSessionAsync(1, TestContext.Current.CancellationToken));
     }
@@ -214,7 +228,7 @@ public sealed class EmbeddedServerTests
     {
         for (int round = 0; round < 6; round++)
         {
-            EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+            EmbeddedServer server = await StartAsync();
             using RawClient client = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString));
             Task[] ends =
             [
@@ -223,8 +237,11 @@ public sealed class EmbeddedServerTests
                 Task.Run(async () => await server.KillAsync()),
                 Task.Run(async () => await server.DisposeAsync()),
             ];
-            await Task.WhenAll(ends).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+            await Task.WhenAll(ends).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
             Assert.False(Directory.Exists(server.DataDirectory));
         }
     }
+
+    private ValueTask<EmbeddedServer> StartAsync() =>
+        EmbeddedServer.StartAsync(new() { TimeProvider = _time }, TestContext.Current.CancellationToken);
 }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Network;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
@@ -14,7 +15,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
     private readonly StreamTransport _transport;
     private bool _wrapsStream;
 
-    public StreamTransportTests() => _transport = new StreamTransport(_events)
+    public StreamTransportTests() => _transport = new StreamTransport(_events, new FakeTimeProvider())
     {
         AcceptHandshake = (socket, remote, _) =>
         {
