@@ -1,3 +1,4 @@
+using System.Reactive;
 using System.Reactive.Linq;
 using Coordination.Client;
 using Microsoft.Extensions.Logging;
@@ -5,7 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.ServiceDiscovery;
 
 /// <summary>The settings and dependencies of all watches.</summary>
-internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, TimeProvider Time, ILogger Logger);
+internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, TimeProvider Time, ILogger Logger)
+{
+    /// <summary>Gets the clock of retries. It is not the host's clock, because a frozen one would keep a refused watch from recovering.</summary>
+    public TimeProvider RetryTime { get; init; } = TimeProvider.System;
+}
 
 /// <summary>A subscription that is renewed if the server refuses it, and whose first value is awaited for a limited time.</summary>
 internal sealed partial class LiveQuery : IDisposable
@@ -34,7 +39,7 @@ internal sealed partial class LiveQuery : IDisposable
         query._subscription = Observable.Defer(source)
             .RetryWhen(errors => errors.SelectMany(error => error is CoordinationException and not AuthenticationFailedException
                 ? query.Retry(error)
-                : Observable.Throw<long>(error)))
+                : Observable.Throw<Unit>(error)))
             .Subscribe(
                 value =>
                 {
@@ -61,10 +66,10 @@ internal sealed partial class LiveQuery : IDisposable
         "Cannot watch {Path}, so service discovery misses its changes. Check the client's credentials and READ permission. {Reason}")]
     private static partial void WatchRefused(ILogger logger, string path, string reason);
 
-    private IObservable<long> Retry(Exception error)
+    private IObservable<Unit> Retry(Exception error)
     {
         Report(error);
-        return Observable.Timer(RetryDelay);
+        return Observable.FromAsync(token => Task.Delay(RetryDelay, _settings.RetryTime, token));
     }
 
     private void Report(Exception error)

@@ -140,7 +140,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
 
                 // Curator and kazoo participants reuse their names. One that has left may be back for the next round, waiting for this one.
                 string next = isLowest ? present[^1] : present[0];
-                if (!await limit.WaitAsync(token => context.Client.WaitUntilGoneAsync(path / next, IsInside, token), cancellationToken)
+                if (!await limit.WaitAsync(token => context.WaitUntilGoneAsync(path / next, IsInside, token), cancellationToken)
                     && await context.Client.ExistsAsync(path / next, cancellationToken) is { } stat && IsInside(stat))
                 {
                     return false;

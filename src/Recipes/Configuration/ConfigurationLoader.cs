@@ -43,7 +43,13 @@ internal sealed class ConfigurationLoader(
         Wake();
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
             _ = Task.Run(RunAsync, CancellationToken.None);
-        return done.Wait(source.ConnectTimeout, CancellationToken.None);
+
+        // A system timer needs a thread of the pool, and a starting application may have blocked them all.
+        if (source.Time == TimeProvider.System)
+            return done.Wait(source.ConnectTimeout, CancellationToken.None);
+
+        using CancellationTokenSource timeout = new(source.ConnectTimeout, source.Time);
+        return WaitHandle.WaitAny([done.WaitHandle, timeout.Token.WaitHandle]) == 0;
     }
 
     private void Wake() => _changed.Writer.TryWrite(true);
@@ -129,7 +135,7 @@ internal sealed class ConfigurationLoader(
     private async Task<ISubtreeReader> OpenReaderAsync(ICoordinationClient client, CancellationToken stop) =>
         client is CoordinationClient tracked && await ZnodeChangeTracker.TryStartAsync(tracked, roots, Wake, stop) is { } tracker
             ? new IncrementalSubtreeReader(client, roots, tracker)
-            : new RescanningSubtreeReader(client, roots, Wake, provider.Fail);
+            : new RescanningSubtreeReader(client, roots, source.Time, Wake, provider.Fail);
 
     private void CloseReader()
     {
@@ -163,11 +169,11 @@ internal sealed class ConfigurationLoader(
         if (delay == TimeSpan.Zero || !_requests.IsEmpty)
             return;
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(delay);
+        using CancellationTokenSource timeout = new(delay, source.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         try
         {
-            await _requested.Reader.WaitToReadAsync(timeout.Token);
+            await _requested.Reader.WaitToReadAsync(either.Token);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

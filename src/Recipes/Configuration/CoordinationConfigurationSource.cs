@@ -112,6 +112,9 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>Whether the application accepts the current values, so that they can go into the fallback file.</summary>
     internal Func<bool>? CanSave { get; set; }
 
+    /// <summary>The clock of timeouts and delays. It is not the host's clock, because a frozen one would stop every reload.</summary>
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
+
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {

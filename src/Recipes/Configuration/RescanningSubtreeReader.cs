@@ -14,10 +14,11 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
     private readonly HashSet<ZnodePath> _pending = [];
     private readonly IDisposable _subscription;
 
-    public RescanningSubtreeReader(ICoordinationClient client, IReadOnlyList<ZnodePath> roots, Action onChange, Action<Exception> onError)
+    public RescanningSubtreeReader(
+        ICoordinationClient client, IReadOnlyList<ZnodePath> roots, TimeProvider time, Action onChange, Action<Exception> onError)
     {
         (_client, _roots) = (client, roots);
-        _subscription = roots.Select(root => client.ObserveTree(root).RetryRefused(onError, TimeProvider.System)).Merge()
+        _subscription = roots.Select(root => client.ObserveTree(root).RetryRefused(onError, time)).Merge()
             .Where(static change => change.Kind != TreeChangeKind.Suspended)
             .Subscribe(
                 change =>

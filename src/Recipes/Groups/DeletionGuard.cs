@@ -7,10 +7,10 @@ namespace Coordination.Recipes;
 /// Tells when a znode that is there goes. A stream of views cannot: a znode that comes and goes before it has looked leaves no trace there,
 /// for it was absent before and is absent now.
 /// </summary>
-/// <param name="client">The client.</param>
+/// <param name="context">The client and the clock.</param>
 /// <param name="path">The znode.</param>
 /// <param name="onGone">Called when it is gone, and when the session is lost, whose successor may have its znode already.</param>
-internal sealed class DeletionGuard(ICoordinationClient client, ZnodePath path, Action onGone)
+internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Action onGone)
 {
     private bool _isWatching;
 
@@ -25,7 +25,7 @@ internal sealed class DeletionGuard(ICoordinationClient client, ZnodePath path, 
         bool isGone = true;
         try
         {
-            await client.WaitUntilLostAsync(path, cancellationToken);
+            await context.WaitUntilLostAsync(path, cancellationToken);
         }
         catch (Exception e) when (e is OperationCanceledException or CoordinationException or ObjectDisposedException)
         {

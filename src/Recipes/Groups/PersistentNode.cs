@@ -238,7 +238,7 @@ internal sealed class PersistentNode : IPersistentNode
 
         _writes.Settled();
         Tell(new(PersistentNodeState.Present));
-        _ = (_guard ??= new(_context.Client, Path, Wake)).WatchAsync(_stop.Token);
+        _ = (_guard ??= new(_context, Path, Wake)).WatchAsync(_stop.Token);
     }
 
     /// <summary>One step after another towards the wish.</summary>

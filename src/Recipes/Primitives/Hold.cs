@@ -229,7 +229,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
             if (_queue.BareNames)
                 await WaitUntilGoneAsync();
             else
-                await _context.Client.WaitUntilLostAsync(Contender.Path, _watch.Token);
+                await _context.WaitUntilLostAsync(Contender.Path, _watch.Token);
             Lose(HoldLoss.Deleted);
         }
         catch (Exception e) when (e is SessionLostException or ObjectDisposedException)
@@ -249,7 +249,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         {
             try
             {
-                await _context.Client.WaitUntilGoneAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, _watch.Token);
+                await _context.WaitUntilGoneAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, _watch.Token);
                 return;
             }
             catch (Exception e) when (e is not SessionLostException && Patience.Passes(e))
