@@ -48,7 +48,7 @@ public abstract class ApplicationContract
         });
 
         await host.StartAsync();
-        await runs.Second.Task.WaitAsync(RecipeWorld.Limit);
+        await runs.Second.Task.WaitAsync(Hang.Limit);
         Assert.Single(await RecipeWorld.ChildrenAsync(observer, "/leaders/job"));
         await host.StopAsync();
 
@@ -67,12 +67,12 @@ public abstract class ApplicationContract
         ServiceProvider provider = services.BuildServiceProvider();
         Idle idle = provider.GetRequiredService<Idle>();
         await idle.StartAsync(CancellationToken.None);
-        await idle.Latch.Changes.FirstAsync(static c => c.State == LeadershipState.Leading).Timeout(RecipeWorld.Limit).ToTask();
+        await idle.Latch.Changes.FirstAsync(static c => c.State == LeadershipState.Leading).Timeout(Hang.Limit).ToTask();
         string contender = Assert.Single(await RecipeWorld.ChildrenAsync(observer, "/leaders/job"));
 
         provider.Dispose();
 
-        await observer.WaitUntilDeletedAsync($"/leaders/job/{contender}").AsTask().WaitAsync(RecipeWorld.Limit);
+        await observer.WaitUntilDeletedAsync($"/leaders/job/{contender}").AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]

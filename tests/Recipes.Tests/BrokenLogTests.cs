@@ -2,6 +2,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -42,7 +43,7 @@ public sealed class BrokenLogTests
     {
         Idle service = services.GetRequiredService<Idle>();
         await service.StartAsync(CancellationToken.None);
-        await service.Latch.Changes.FirstAsync(static change => change.State == LeadershipState.Leading).Timeout(RecipeWorld.Limit).ToTask();
+        await service.Latch.Changes.FirstAsync(static change => change.State == LeadershipState.Leading).Timeout(Hang.Limit).ToTask();
     }
 
     private sealed class Idle : ElectedBackgroundService

@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.Recipes.Tests;
 
 /// <summary>No continuation of the library needs the caller's synchronization context, even if that never runs anything.</summary>
@@ -64,7 +66,7 @@ public sealed class CallerContextTests : IAsyncDisposable
         });
         thread.Start();
         Task<T> task = await started.Task;
-        return await task.WaitAsync(RecipeWorld.Limit);
+        return await task.WaitAsync(Hang.Limit);
     }
 
     private sealed class Swallowing : SynchronizationContext

@@ -3,6 +3,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -77,9 +78,9 @@ public sealed class EmbeddedHostTests : IDisposable
         var client = services.GetRequiredService<ICoordinationClient>();
         await client.CreateAsync("/here", default, new() { Kind = CreateKind.Ephemeral });
         await services.GetRequiredService<Idle>().Latch.Changes
-            .FirstAsync(static change => change.State == LeadershipState.Leading).Timeout(RecipeWorld.Limit).ToTask();
+            .FirstAsync(static change => change.State == LeadershipState.Leading).Timeout(Hang.Limit).ToTask();
         await services.GetRequiredKeyedService<IServiceRegistration>("orders").Status
-            .FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(RecipeWorld.Limit).ToTask();
+            .FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 
         // Out of the stream that told: a host disposed synchronously inside a subscriber would wait for that subscriber.
         await Task.Yield();

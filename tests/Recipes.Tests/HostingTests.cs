@@ -19,9 +19,9 @@ public sealed class HostingTests
         await using ServiceProvider services = Services(s => s.AddCoordination(server.ConnectionString).AddServiceDirectory());
         var locks = services.GetRequiredService<IDistributedLockProvider>();
 
-        await using IDistributedLockHandle? handle = await locks.CreateLock("orders/../7").TryAcquireAsync(TimeSpan.FromSeconds(20));
+        await using IDistributedLockHandle? handle = await locks.CreateLock("orders/../7").TryAcquireAsync(Hang.Limit);
 
-        await using IDistributedLockHandle? exact = await locks.CreateLockAt("/orders/7").TryAcquireAsync(TimeSpan.FromSeconds(20));
+        await using IDistributedLockHandle? exact = await locks.CreateLockAt("/orders/7").TryAcquireAsync(Hang.Limit);
 
         Assert.StartsWith("/locks/orders/%2E%2E/7/_c_", handle!.HolderPath!.Value.Value, StringComparison.Ordinal);
         Assert.StartsWith("/orders/7/_c_", exact!.HolderPath!.Value.Value, StringComparison.Ordinal);
@@ -66,7 +66,7 @@ public sealed class HostingTests
 
         await host.StartAsync();
         var registration = host.Services.GetRequiredKeyedService<IServiceRegistration>("orders");
-        await registration.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(RecipeWorld.Limit).ToTask();
+        await registration.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
         ServiceInstance instance = Assert.Single(await directory.GetInstancesAsync("orders"));
         await host.StopAsync();
 
@@ -103,7 +103,7 @@ public sealed class HostingTests
         await UntilPortsAsync(5001);
         health = HealthStatus.Unhealthy;
         await UntilPortsAsync();
-        RegistrationStatus unready = await registration.Status.FirstAsync(static s => s.Error is not null).Timeout(RecipeWorld.Limit).ToTask();
+        RegistrationStatus unready = await registration.Status.FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
         Assert.Contains("warm", unready.Error!.Message, StringComparison.Ordinal);
         health = HealthStatus.Healthy;
         await UntilPortsAsync(5001);
@@ -136,7 +136,7 @@ public sealed class HostingTests
         {
             await using var observer = CoordinationClient.Create(server.ConnectionString);
             await host.Services.GetRequiredKeyedService<IServiceRegistration>($"{prefix}orders").Status
-                .FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(RecipeWorld.Limit).ToTask();
+                .FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
             Assert.Single(await observer.CreateServiceDirectory().GetInstancesAsync("orders"));
             Idle elected = host.Services.GetRequiredKeyedService<Idle>($"{prefix}/leaders/job");
             Assert.Single(host.Services.GetServices<IHostedService>(), s => s == elected);

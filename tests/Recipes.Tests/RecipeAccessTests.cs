@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
@@ -27,11 +28,11 @@ public sealed class RecipeAccessTests
 
         foreach (ZnodePath root in (ZnodePath[])["/chosen", "/default"])
         {
-            await using IDistributedLockHandle held = await client.CreateLock(root / "a" / "lock").AcquireAsync(RecipeWorld.Limit);
-            await using IDistributedSemaphoreHandle lease = await client.CreateSemaphore(root / "b" / "leases", 2).AcquireAsync(RecipeWorld.Limit);
+            await using IDistributedLockHandle held = await client.CreateLock(root / "a" / "lock").AcquireAsync(Hang.Limit);
+            await using IDistributedSemaphoreHandle lease = await client.CreateSemaphore(root / "b" / "leases", 2).AcquireAsync(Hang.Limit);
             await using ILeaderLatch latch = client.CreateLeaderLatch(root / "c" / "latch");
             await using LeaderTerm term = await latch.WaitForLeadershipAsync();
-            await using IBarrierStay stay = await client.CreateDoubleBarrier(root / "d" / "meeting", 1).EnterAsync(RecipeWorld.Limit);
+            await using IBarrierStay stay = await client.CreateDoubleBarrier(root / "d" / "meeting", 1).EnterAsync(Hang.Limit);
             await client.CreateQueue(root / "e" / "queue").PutAsync("x"u8.ToArray());
             await using IJobRun? run = await client.CreateJobLease(root / "f" / "job").TryBeginAsync();
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
@@ -59,7 +60,7 @@ public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedWorld())
             ElectedServiceOptions options = new();
             reader.Attach(new LeaderLatch(context, $"{root}/leader", options), context.Logger, context.Time, options);
             await reader.StartAsync(CancellationToken.None);
-            await reader.HasRead.Task.WaitAsync(RecipeWorld.Limit);
+            await reader.HasRead.Task.WaitAsync(Hang.Limit);
         }
 
         Assert.Equal([$"coordination.exists {root}/own"], spans);

@@ -28,9 +28,9 @@ public sealed class ShutdownTests
         await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers > 0), "the wait is limited");
         time.Advance(TimeSpan.FromSeconds(2));
 
-        await released.WaitAsync(RecipeWorld.Limit);
-        await second.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-        await node.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await released.WaitAsync(Hang.Limit);
+        await second.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
+        await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
         outage.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/locks/second", 0);
     }

@@ -1,12 +1,11 @@
 using System.Reactive.Disposables;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A subscriber that does not return delays nobody but itself.</summary>
 public sealed class SlowSubscriberTests : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
-
     private readonly ManualResetEventSlim _release = new();
 
     public void Dispose() => _release.Dispose();
@@ -25,13 +24,13 @@ public sealed class SlowSubscriberTests : IDisposable
         for (int i = 0; i < 2; i++)
         {
             // On a thread of its own: a call that hangs must not hang the test.
-            LeaderTerm term = await Task.Run(async () => await latch.WaitForLeadershipAsync()).WaitAsync(Limit);
+            LeaderTerm term = await Task.Run(async () => await latch.WaitForLeadershipAsync()).WaitAsync(Hang.Limit);
             await term.DisposeAsync();
         }
 
         _release.Set();
         await latch.DisposeAsync();
-        await completed.Task.WaitAsync(Limit);
+        await completed.Task.WaitAsync(Hang.Limit);
         LeadershipState[] whole = [LeadershipState.Waiting, LeadershipState.Leading, LeadershipState.Resigned];
         Assert.Equal([LeadershipState.Idle, .. whole, .. whole], seen);
     }
@@ -48,7 +47,7 @@ public sealed class SlowSubscriberTests : IDisposable
         using IDisposable other = service.Status.Subscribe(new SecondHangs<RegistrationStatus>(_release));
         using IDisposable atLast = Disposable.Create(_release.Set);
 
-        await Task.Run(client.ExpireSession).WaitAsync(Limit);
+        await Task.Run(client.ExpireSession).WaitAsync(Hang.Limit);
 
         await UntilOwnedAsync();
 

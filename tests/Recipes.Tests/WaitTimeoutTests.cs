@@ -52,7 +52,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.MaxValue, TimeProvider.System);
-        await Task.WhenAny(blocked, waiting).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAny(blocked, waiting).WaitAsync(Hang.Limit);
 
         await unblock();
 
@@ -67,7 +67,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.FromDays(365));
-        await blocked.WaitAsync(RecipeWorld.Limit);
+        await blocked.WaitAsync(Hang.Limit);
 
         _time.Advance(TimeSpan.FromDays(364));
         Assert.False(waiting.IsCompleted);
@@ -84,7 +84,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.FromSeconds(2));
-        await blocked.WaitAsync(RecipeWorld.Limit);
+        await blocked.WaitAsync(Hang.Limit);
         client.Before = static (step, _, token) => step is "create" or "children" or "exists"
             ? Task.Delay(Timeout.Infinite, token)
             : Task.CompletedTask;
@@ -219,7 +219,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time ?? _time);
         var locks = new DistributedLockProvider(
             context, new() { Naming = recipe == "medallion" ? ContenderNaming.Medallion : ContenderNaming.Curator });
-        return RunAsync().WaitAsync(RecipeWorld.Limit);
+        return RunAsync().WaitAsync(Hang.Limit);
 
         async Task<bool> RunAsync()
         {

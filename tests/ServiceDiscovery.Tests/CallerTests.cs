@@ -103,21 +103,21 @@ public sealed class CallerTests : IAsyncLifetime
             builder.Services.AddGrpcClient<Names.NamesClient>(static options => options.Address = new("http://_grpc.stock")).AddServiceDiscovery();
         });
         Task<string> inFlight = AskAsync(caller, hold: true);
-        await a.Names.Held.Task.WaitAsync(Limit, Cancellation);
+        await a.Names.Held.Task.WaitAsync(Hang.Limit, Cancellation);
         await _fixture.StartBackendAsync("b");
         await AnsweredByAsync(() => AskAsync(caller), "a", "b");
 
         Task stopping = a.Application.StopAsync(Cancellation);
         await AnsweredByAsync(() => AskAsync(caller), "b");
-        await Eventually.HoldsAsync(() => drain.Armed > 0, Limit, static () => "the drain begins", Cancellation);
+        await Eventually.HoldsAsync(() => drain.Armed > 0, Hang.Limit, static () => "the drain begins", Cancellation);
         Assert.Equal("a", await LateCallAsync());
         drain.Fire();
         await AnsweredByAsync(LateCallAsync, "error");
 
         Assert.False(stopping.IsCompleted);
         a.Names.Released.SetResult();
-        Assert.Equal("a", await inFlight.WaitAsync(Limit, Cancellation));
-        await stopping.WaitAsync(Limit, Cancellation);
+        Assert.Equal("a", await inFlight.WaitAsync(Hang.Limit, Cancellation));
+        await stopping.WaitAsync(Hang.Limit, Cancellation);
 
         async Task<string> LateCallAsync()
         {
@@ -155,7 +155,7 @@ public sealed class CallerTests : IAsyncLifetime
                 cleanup.Fire();
                 return providers.Live == 0;
             },
-            Limit,
+            Hang.Limit,
             static () => "the framework disposes idle providers",
             Cancellation);
 
@@ -188,7 +188,7 @@ public sealed class CallerTests : IAsyncLifetime
     }
 
     private void AddProvider(WebApplicationBuilder builder) =>
-        _fixture.AddClient(builder.Services).AddServiceDiscovery(static options => options.InitialLookupTimeout = Limit);
+        _fixture.AddClient(builder.Services).AddServiceDiscovery(static options => options.InitialLookupTimeout = Hang.Limit);
 
     private sealed class DisposalCounter : IServiceEndpointProviderFactory, IServiceEndpointProvider
     {

@@ -19,8 +19,6 @@ namespace Coordination.ServiceDiscovery.Tests;
 /// <summary>A server and the applications of one test, all on loopback.</summary>
 internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
     private readonly List<WebApplication> _applications = [];
     private readonly List<IServiceRegistration> _registrations = [];
 
@@ -44,8 +42,8 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
             // Longer timeouts than the defaults keep a busy machine from failing a test.
             http.AddStandardResilienceHandler(static options =>
             {
-                options.AttemptTimeout.Timeout = options.TotalRequestTimeout.Timeout = Limit;
-                options.CircuitBreaker.SamplingDuration = Limit * 2;
+                options.AttemptTimeout.Timeout = options.TotalRequestTimeout.Timeout = Hang.Limit;
+                options.CircuitBreaker.SamplingDuration = Hang.Limit * 2;
                 (options.Retry.MaxRetryAttempts, options.Retry.Delay) = (1, TimeSpan.Zero);
             });
             http.AddServiceDiscovery();
@@ -64,7 +62,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
                     answers.Add(await call());
                 return answers.SetEquals(names);
             },
-            Limit,
+            Hang.Limit,
             () => $"expected {string.Join(", ", names)}, but {string.Join(", ", answers)} answered",
             Cancellation);
     }
@@ -80,7 +78,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     public void ConfigureClient(CoordinationOptions options)
     {
         options.ConnectionString = server.ConnectionString;
-        options.SessionTimeout = options.OperationTimeout = Limit;
+        options.SessionTimeout = options.OperationTimeout = Hang.Limit;
     }
 
     /// <summary>Starts an instance with an HTTP/1.1 port and a separate HTTP/2 port, and waits until it is registered.</summary>
@@ -115,7 +113,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(static (context, kestrel) => kestrel.Configure(context.Configuration.GetSection("Kestrel")));
         builder.Logging.ClearProviders();
-        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Limit * 3);
+        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Hang.Limit * 3);
         configure(builder);
         WebApplication application = builder.Build();
         _applications.Add(application);
@@ -175,5 +173,5 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     }
 
     private static Task<RegistrationStatus> RegisteredAsync(IServiceRegistration registration) =>
-        registration.Status.FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Limit).ToTask();
+        registration.Status.FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 }

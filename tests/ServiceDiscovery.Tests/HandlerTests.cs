@@ -1,4 +1,5 @@
 using Coordination.Recipes;
+using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -68,7 +69,7 @@ public sealed class HandlerTests
         });
         await fixture.ClientOf(caller).ConnectAsync(Cancellation);
 
-        Assert.Equal("a", await AskAsync(caller).WaitAsync(Limit, Cancellation));
+        Assert.Equal("a", await AskAsync(caller).WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Theory]

@@ -123,7 +123,7 @@ public sealed class ProviderTests : IAsyncLifetime
         await _fixture.RegisterAsync(caller, Plain);
         await ResolvesAsync(caller, "http://stock", "http://plain.test:8080/");
         Task suspended = _fixture.ClientOf(caller).SessionChanges
-            .FirstAsync(static change => change.State == SessionState.Suspended).Timeout(Limit).ToTask();
+            .FirstAsync(static change => change.State == SessionState.Suspended).Timeout(Hang.Limit).ToTask();
 
         await _fixture.Server.StopAsync(Cancellation);
         await suspended;
@@ -144,7 +144,7 @@ public sealed class ProviderTests : IAsyncLifetime
         using BehaviorSubject<ServiceSnapshot> stock = new(new("stock", [], 0, Freshness.Live));
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
         directory.Observe("stock").Returns(stock);
-        using ServiceCatalog catalog = new(client, directory, new("/services", Limit, TimeProvider.System, NullLogger.Instance));
+        using ServiceCatalog catalog = new(client, directory, new("/services", Hang.Limit, TimeProvider.System, NullLogger.Instance));
 
         for (int i = 0; i < 1000; i++)
         {
@@ -155,7 +155,7 @@ public sealed class ProviderTests : IAsyncLifetime
         Assert.Single(directory.ReceivedCalls());
         Assert.True(stock.HasObservers);
         await client.DeleteAsync("/services/stock");
-        await Eventually.HoldsAsync(() => !stock.HasObservers, Limit, static () => "the watch of a deleted service ends", Cancellation);
+        await Eventually.HoldsAsync(() => !stock.HasObservers, Hang.Limit, static () => "the watch of a deleted service ends", Cancellation);
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class ProviderTests : IAsyncLifetime
         using BehaviorSubject<ServiceSnapshot> stock = new(new("stock", [Plain], 0, Freshness.Live));
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
         directory.Observe("stock").Returns(stock);
-        using ServiceWatch watch = new(directory, "stock", new("/services", Limit, time, NullLogger.Instance));
+        using ServiceWatch watch = new(directory, "stock", new("/services", Hang.Limit, time, NullLogger.Instance));
 
         stock.OnNext(stock.Value with { Freshness = Freshness.Resynced });
         stock.OnNext(new("stock", [], 0, Freshness.Live));
@@ -199,8 +199,8 @@ public sealed class ProviderTests : IAsyncLifetime
 
         signal.Raise();
 
-        Assert.False(await seenByCallback.Task.WaitAsync(Limit, Cancellation));
-        await Eventually.HoldsAsync(() => signal.HasChanged, Limit, static () => "the change is reported", Cancellation);
+        Assert.False(await seenByCallback.Task.WaitAsync(Hang.Limit, Cancellation));
+        await Eventually.HoldsAsync(() => signal.HasChanged, Hang.Limit, static () => "the change is reported", Cancellation);
     }
 
     [Theory]
@@ -226,7 +226,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     private static Task<ServiceEndpointSource> ResolveAsync(WebApplication caller, string address) =>
-        caller.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(address, Cancellation).AsTask().WaitAsync(Limit, Cancellation);
+        caller.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(address, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
 
     private static async Task<IEnumerable<string?>> AddressesAsync(WebApplication caller, string address) =>
         (await ResolveAsync(caller, address)).Endpoints.Select(static endpoint => endpoint.ToString());
@@ -244,14 +244,14 @@ public sealed class ProviderTests : IAsyncLifetime
             TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
             using IDisposable registration = source.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
             await Eventually.HoldsAsync(
-                () => changed.Task.IsCompleted, Limit, () => $"{address} still resolves to {string.Join(", ", actual)}", Cancellation);
+                () => changed.Task.IsCompleted, Hang.Limit, () => $"{address} still resolves to {string.Join(", ", actual)}", Cancellation);
         }
     }
 
     private Task<WebApplication> StartCallerAsync(Action<WebApplicationBuilder>? configure = null, TimeSpan? timeout = null) =>
         _fixture.StartAsync(builder =>
         {
-            _fixture.AddClient(builder.Services).AddServiceDiscovery(options => options.InitialLookupTimeout = timeout ?? Limit);
+            _fixture.AddClient(builder.Services).AddServiceDiscovery(options => options.InitialLookupTimeout = timeout ?? Hang.Limit);
             configure?.Invoke(builder);
         });
 }

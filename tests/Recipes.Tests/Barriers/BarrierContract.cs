@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -13,7 +14,7 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
     {
         IDistributedBarrier ours = _one.CreateBarrier(Path);
         IDistributedBarrier theirs = _two.CreateBarrier(Path);
-        await theirs.WaitAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await theirs.WaitAsync().AsTask().WaitAsync(Hang.Limit);
         Assert.True(await ours.CloseAsync());
         Assert.False(await theirs.CloseAsync());
         await _two.SyncAsync(Path);
@@ -28,7 +29,7 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         Assert.False(waiting.IsCompleted);
 
         Assert.True(await ours.OpenAsync());
-        await waiting.WaitAsync(RecipeWorld.Limit);
+        await waiting.WaitAsync(Hang.Limit);
         Assert.False(await ours.OpenAsync());
     }
 
@@ -42,15 +43,15 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
             Task<IBarrierStay>[] entering = [.. barriers.Take(participants - 1).Select(static b => b.EnterAsync().AsTask())];
             await RecipeWorld.UntilChildrenAsync(_two, Path, participants - 1);
             Assert.DoesNotContain(entering, static e => e.IsCompleted);
-            IBarrierStay last = await barriers[^1].EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-            IBarrierStay[] others = await Task.WhenAll(entering).WaitAsync(RecipeWorld.Limit);
+            IBarrierStay last = await barriers[^1].EnterAsync().AsTask().WaitAsync(Hang.Limit);
+            IBarrierStay[] others = await Task.WhenAll(entering).WaitAsync(Hang.Limit);
 
             Task[] leaving = [.. others.Select(static stay => stay.LeaveAsync().AsTask())];
             await RecipeWorld.UntilAsync(
                 async () => (await RecipeWorld.ChildrenAsync(_two, Path)).Count <= participants, "the others are leaving");
             Assert.DoesNotContain(leaving, static l => l.IsCompleted);
-            await last.LeaveAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-            await Task.WhenAll(leaving).WaitAsync(RecipeWorld.Limit);
+            await last.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
+            await Task.WhenAll(leaving).WaitAsync(Hang.Limit);
             await RecipeWorld.UntilChildrenAsync(_two, Path, 0);
         }
     }
@@ -69,13 +70,13 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         await World.EndSessionAsync(_one);
         await RecipeWorld.UntilAsync(
             async () => await RecipeWorld.ChildrenAsync(_two, Path) is [var name] && name != first, "the participant joins again");
-        await using IBarrierStay stay = await theirs.EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-        await using IBarrierStay other = await entering.WaitAsync(RecipeWorld.Limit);
+        await using IBarrierStay stay = await theirs.EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
 
         // Whoever dies inside holds nobody up.
         Task leaving = stay.LeaveAsync().AsTask();
         await World.EndSessionAsync(_one);
-        await leaving.WaitAsync(RecipeWorld.Limit);
+        await leaving.WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -87,8 +88,8 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         await RecipeWorld.UntilAsync(async () => await _two.ExistsAsync(Path + "/ready") is null, "the door is closed");
         Assert.False(entering.IsCompleted);
 
-        await using IBarrierStay stay = await _two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-        await (await entering.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+        await using IBarrierStay stay = await _two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await (await entering.WaitAsync(Hang.Limit)).DisposeAsync();
     }
 }
 

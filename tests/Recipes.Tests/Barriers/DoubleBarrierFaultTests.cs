@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -34,7 +35,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         if (step >= 3)
             await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => entering.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => entering.WaitAsync(Hang.Limit));
         client.Before = client.After = null;
         await RecipeWorld.UntilChildrenAsync(client, Path, 0);
     }
@@ -45,12 +46,12 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     {
         FakeClient other = _world.NewClient();
         Task<IBarrierStay> entering = _world.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        IBarrierStay theirs = await other.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-        IBarrierStay ours = await entering.WaitAsync(RecipeWorld.Limit);
+        IBarrierStay theirs = await other.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        IBarrierStay ours = await entering.WaitAsync(Hang.Limit);
         await theirs.DisposeAsync();
         await other.CreateAsync($"{Path}/0", default, new() { Kind = CreateKind.Ephemeral });
 
-        await ours.LeaveAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await ours.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal(["0", "ready"], (await RecipeWorld.ChildrenAsync(other, Path)).Order(StringComparer.Ordinal));
     }
@@ -69,10 +70,10 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
             : Task.CompletedTask;
 
         Task<IBarrierStay> entering = one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        IBarrierStay theirs = await two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-        IBarrierStay ours = await entering.WaitAsync(RecipeWorld.Limit);
+        IBarrierStay theirs = await two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        IBarrierStay ours = await entering.WaitAsync(Hang.Limit);
         taken = 0;
-        await Task.WhenAll(ours.LeaveAsync().AsTask(), theirs.LeaveAsync().AsTask()).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(ours.LeaveAsync().AsTask(), theirs.LeaveAsync().AsTask()).WaitAsync(Hang.Limit);
 
         await RecipeWorld.UntilChildrenAsync(two, Path, 0);
     }
@@ -94,7 +95,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
             async () => await RecipeWorld.ChildrenAsync(two, Path) is [var name] && name != earlier, "the participant came back by another name");
 
         await using IBarrierStay stay = await two.CreateDoubleBarrier(Path, 2).EnterAsync();
-        await using IBarrierStay other = await entering.WaitAsync(RecipeWorld.Limit);
+        await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
     }
 
     /// <summary>Participants of Curator and kazoo have one name for all meetings, and may be back before we look again.</summary>
@@ -108,7 +109,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         ZnodePath path = $"{Path}/{name}";
         var ephemeral = new CreateOptions { Kind = CreateKind.Ephemeral, CreateParents = true };
         await peer.CreateAsync(path, default, ephemeral);
-        IBarrierStay stay = await one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        IBarrierStay stay = await one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
         var back = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         one.Before = async (step, _, _) =>
         {
@@ -123,7 +124,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
                 await back.Task;
         };
 
-        await stay.LeaveAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await stay.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal([name], _world.Tree.Children(Path).Where(static child => child != "ready"));
     }
@@ -146,12 +147,12 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         Task<IBarrierStay>[] entering = [.. new[] { one, two }.Select(static client => client.CreateDoubleBarrier(Path, 3).EnterAsync().AsTask())];
 
         // Both have seen the door, and then they take it away.
-        await both.Task.WaitAsync(RecipeWorld.Limit);
+        await both.Task.WaitAsync(Hang.Limit);
         await RecipeWorld.UntilChildrenAsync(_world.NewClient(), Path, 2);
         Assert.DoesNotContain(entering, static task => task.IsCompleted);
 
-        await _world.NewClient().CreateDoubleBarrier(Path, 3).EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
-        await Task.WhenAll(entering).WaitAsync(RecipeWorld.Limit);
+        await _world.NewClient().CreateDoubleBarrier(Path, 3).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await Task.WhenAll(entering).WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -160,12 +161,12 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         FakeClient one = _world.NewClient();
         IDistributedDoubleBarrier barrier = one.CreateDoubleBarrier(Path, 2);
         Task<IBarrierStay>[] entering = [barrier.EnterAsync().AsTask(), barrier.EnterAsync().AsTask()];
-        IBarrierStay[] stays = await Task.WhenAll(entering).WaitAsync(RecipeWorld.Limit);
+        IBarrierStay[] stays = await Task.WhenAll(entering).WaitAsync(Hang.Limit);
 
         await Assert.ThrowsAsync<TimeoutException>(async () => await stays[0].LeaveAsync(TimeSpan.FromMilliseconds(50)));
 
         await RecipeWorld.UntilChildrenAsync(one, Path, 2);
-        await stays[1].LeaveAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await stays[1].LeaveAsync().AsTask().WaitAsync(Hang.Limit);
         Assert.Empty(_world.Tree.Children(Path));
     }
 }

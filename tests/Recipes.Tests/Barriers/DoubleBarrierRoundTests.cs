@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -23,13 +24,13 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         slow.Before = (step, _, _) => pauseAt.Split(' ').Contains(step) && paused.TrySetResult() ? resumed.Task : Task.CompletedTask;
         Task<IBarrierStay> entering = slow.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        await paused.Task.WaitAsync(RecipeWorld.Limit);
+        await paused.Task.WaitAsync(Hang.Limit);
 
-        IBarrierStay fast = await _world.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        IBarrierStay fast = await _world.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await fast.DisposeAsync();
         resumed.SetResult();
 
-        await (await entering.WaitAsync(RecipeWorld.Limit)).LeaveAsync();
+        await (await entering.WaitAsync(Hang.Limit)).LeaveAsync();
         Assert.Empty(_world.Tree.Children(Path));
     }
 
@@ -74,7 +75,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         const int rounds = 300;
         int[] arrived = new int[rounds];
 
-        await Task.WhenAll(Enumerable.Range(0, participants).Select(_ => Task.Run(RunAsync))).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(Enumerable.Range(0, participants).Select(_ => Task.Run(RunAsync))).WaitAsync(Hang.Limit);
 
         Assert.Empty(_world.Tree.Children(Path));
 

@@ -30,7 +30,7 @@ public sealed class ReopenedGateTests
         Assert.True(await gate.CloseAsync());
         proxy.RefusesConnections = false;
 
-        await waiting.WaitAsync(RecipeWorld.Limit);
+        await waiting.WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -59,10 +59,10 @@ public sealed class ReopenedGateTests
                 await closedAgain.Task;
         };
         Task waiting = client.CreateBarrier(Path).WaitAsync().AsTask();
-        Assert.True(await waits.WaitAsync(RecipeWorld.Limit));
+        Assert.True(await waits.WaitAsync(Hang.Limit));
 
         client.ExpireSession();
 
-        await waiting.WaitAsync(RecipeWorld.Limit);
+        await waiting.WaitAsync(Hang.Limit);
     }
 }

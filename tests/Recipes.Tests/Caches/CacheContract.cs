@@ -2,6 +2,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -41,11 +42,11 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         Assert.Empty((await cache.GetAsync()).Znodes);
 
         await _two.CreateAsync("/cache/deep/er", default, new() { CreateParents = true });
-        await cache.FirstAsync(static view => view.Find("/cache/deep/er") is not null).Timeout(RecipeWorld.Limit).ToTask();
+        await cache.FirstAsync(static view => view.Find("/cache/deep/er") is not null).Timeout(Hang.Limit).ToTask();
         await _two.DeleteAsync("/cache/deep/er");
         await _two.DeleteAsync("/cache/deep");
         await _two.DeleteAsync(Root);
-        await cache.FirstAsync(static view => view.Znodes.IsEmpty).Timeout(RecipeWorld.Limit).ToTask();
+        await cache.FirstAsync(static view => view.Znodes.IsEmpty).Timeout(Hang.Limit).ToTask();
         Assert.Null(await _one.TryGetAsync(Root));
     }
 
@@ -62,7 +63,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         await _two.DeleteAsync(Root);
         await _two.CreateAsync(Root, "old"u8.ToArray());
 
-        await cache.FirstAsync(view => view.Find(Root) is { } znode && znode.Stat.Czxid > before).Timeout(RecipeWorld.Limit).ToTask();
+        await cache.FirstAsync(view => view.Find(Root) is { } znode && znode.Stat.Czxid > before).Timeout(Hang.Limit).ToTask();
     }
 
     [Fact]
@@ -72,8 +73,8 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         await _one.SyncAsync(Root);
         await using IZnodeCache cache = _one.CreateCache(Root, CacheScope.Children);
         Task<TreeChange> updated =
-            cache.Changes.FirstAsync(static c => c.Kind == TreeChangeKind.Updated).Timeout(RecipeWorld.Limit).ToTask();
-        await cache.Changes.FirstAsync(static c => c.Kind == TreeChangeKind.Initialized).Timeout(RecipeWorld.Limit).ToTask();
+            cache.Changes.FirstAsync(static c => c.Kind == TreeChangeKind.Updated).Timeout(Hang.Limit).ToTask();
+        await cache.Changes.FirstAsync(static c => c.Kind == TreeChangeKind.Initialized).Timeout(Hang.Limit).ToTask();
         await cache.GetAsync();
 
         await RecipeWorld.UntilAsync(
@@ -94,14 +95,14 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     {
         await using IZnodeCache cache = _one.CreateCache(Root);
         using var blocked = new SemaphoreSlim(0);
-        using IDisposable slow = cache.Subscribe(_ => blocked.Wait(RecipeWorld.Limit));
+        using IDisposable slow = cache.Subscribe(_ => blocked.Wait(Hang.Limit));
         using IDisposable throwing = cache.Subscribe(static _ => throw new InvalidOperationException("This subscriber is broken."));
         await cache.GetAsync();
 
         await _two.CreateAsync(Root);
 
         await RecipeWorld.UntilAsync(() => Task.FromResult(cache.Current.Znodes.Count == 1), "the cache follows");
-        await cache.FirstAsync(static view => view.Znodes.Count == 1).Timeout(RecipeWorld.Limit).ToTask();
+        await cache.FirstAsync(static view => view.Znodes.Count == 1).Timeout(Hang.Limit).ToTask();
         blocked.Release(100);
     }
 
@@ -112,14 +113,14 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         Task<int> reading = cache.WatchAsync().CountAsync().AsTask();
         await cache.GetAsync();
         await cache.DisposeAsync();
-        Assert.InRange(await reading.WaitAsync(RecipeWorld.Limit), 0, 1);
+        Assert.InRange(await reading.WaitAsync(Hang.Limit), 0, 1);
         await cache.DisposeAsync();
 
         await using IZnodeCache other = _two.CreateCache(Root);
         await other.GetAsync();
         Task<int> readingOther = other.WatchAsync().CountAsync().AsTask();
         await ((IAsyncDisposable)_two).DisposeAsync();
-        await readingOther.WaitAsync(RecipeWorld.Limit);
+        await readingOther.WaitAsync(Hang.Limit);
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -18,7 +19,7 @@ public sealed class RefusedCacheTests
         client.IsDenied = true;
         world.Tree.Create("/cache", default, new(), session: 0);
 
-        await Assert.ThrowsAsync<AccessDeniedException>(() => last.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => last.WaitAsync(Hang.Limit));
         Assert.Equal(Freshness.Suspended, cache.Current.Freshness);
         Assert.Equal(Freshness.Suspended, (await cache.GetAsync()).Freshness);
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Reactive.Linq;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -211,7 +212,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
             {
                 o.Low = int.Parse(root["low"]!);
                 between.TrySetResult();
-                arrived.Wait(RecipeWorld.Limit);
+                arrived.Wait(Hang.Limit);
                 o.High = int.Parse(root["high"]!);
             })
             .AddCoordinationLiveOptions()
@@ -222,7 +223,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
 
-        await between.Task.WaitAsync(RecipeWorld.Limit);
+        await between.Task.WaitAsync(Hang.Limit);
         await _client.BeginTransaction().Set($"{Root}/low", "1"u8.ToArray()).Set($"{Root}/high", "1"u8.ToArray()).CommitAsync();
         await UntilAsync(root, static values => values["high"] == "1");
         arrived.Set();

@@ -132,7 +132,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     private CoordinationConfigurationSource Source(FakeClient? client = null)
     {
         client ??= _world.NewClient();
-        return new() { Root = "/config", ConnectTimeout = RecipeWorld.Limit, ClientFactory = _ => client };
+        return new() { Root = "/config", ConnectTimeout = Hang.Limit, ClientFactory = _ => client };
     }
 
     private async Task WriteAsync(string path, string value) =>

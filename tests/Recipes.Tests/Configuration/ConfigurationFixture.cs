@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -61,7 +62,7 @@ public abstract class ConfigurationFixture : IAsyncLifetime
         {
             ConnectionString = Server.ConnectionString,
             ReloadDelay = TimeSpan.Zero,
-            ConnectTimeout = RecipeWorld.Limit,
+            ConnectTimeout = Hang.Limit,
         };
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());

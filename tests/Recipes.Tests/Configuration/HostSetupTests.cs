@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -273,7 +274,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     private static Task<Prices> VatAsync(IHost host, int vat) =>
-        host.Services.GetRequiredService<IObservable<Prices>>().FirstAsync(prices => prices.Vat == vat).Timeout(RecipeWorld.Limit).ToTask();
+        host.Services.GetRequiredService<IObservable<Prices>>().FirstAsync(prices => prices.Vat == vat).Timeout(Hang.Limit).ToTask();
 
     private static async Task<HealthStatus> HealthAsync(IHost host) =>
         (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;

@@ -1,5 +1,6 @@
 using System.Reactive.Linq;
 using System.Threading.Channels;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -40,7 +41,7 @@ public sealed class ObservedOptionsShapeTests
 
         for (int i = 0; i < 3; i++)
         {
-            Assert.Equal(Value(i), await seen.Reader.ReadAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+            Assert.Equal(Value(i), await seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit));
             if (unchangedReload)
                 root.Reload();
             root[key] = Value(i + 1);

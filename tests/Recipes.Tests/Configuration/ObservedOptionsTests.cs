@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -40,10 +41,10 @@ public sealed class ObservedOptionsTests : IDisposable
     {
         using var goOn = new ManualResetEventSlim();
         using IDisposable broken = Values.Subscribe(static broker => _ = broker.Address is null ? 0 : throw new InvalidOperationException("broken"));
-        using IDisposable slow = Values.Subscribe(broker => _ = broker.Address is null || goOn.Wait(RecipeWorld.Limit * 2));
+        using IDisposable slow = Values.Subscribe(broker => _ = broker.Address is null || goOn.Wait(Hang.Limit * 2));
         using IDisposable sound = Values.Subscribe(Note);
 
-        await Task.Run(() => Change("amqp://one")).WaitAsync(RecipeWorld.Limit);
+        await Task.Run(() => Change("amqp://one")).WaitAsync(Hang.Limit);
         Change("amqp://two");
 
         Assert.Equal((null, "amqp://one", "amqp://two"), (await NextAsync(), await NextAsync(), await NextAsync()));
@@ -78,7 +79,7 @@ public sealed class ObservedOptionsTests : IDisposable
 
     private void Note(Broker broker) => _seen.Writer.TryWrite(broker.Address?.OriginalString);
 
-    private Task<string?> NextAsync() => _seen.Reader.ReadAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+    private Task<string?> NextAsync() => _seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
 
     private void Change(string address)
     {

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -73,7 +74,7 @@ public sealed class EveryStepTests
 
         try
         {
-            Acquired acquired = await contention.AcquireAsync(client, cancel.Token).WaitAsync(RecipeWorld.Limit);
+            Acquired acquired = await contention.AcquireAsync(client, cancel.Token).WaitAsync(Hang.Limit);
             await RecipeWorld.UntilAsync(
                 async (
                     ) => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(), $"step {step}: held or known to be lost");

@@ -1,6 +1,7 @@
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -108,5 +109,5 @@ public sealed class AutomaticUrlTests : IDisposable
     }
 
     private static Task<RegistrationStatus> SettledAsync(IHost app) => app.Services.GetRequiredKeyedService<IServiceRegistration>("orders")
-        .Status.FirstAsync(static status => status.State != RegistrationState.Pending).Timeout(RecipeWorld.Limit).ToTask();
+        .Status.FirstAsync(static status => status.State != RegistrationState.Pending).Timeout(Hang.Limit).ToTask();
 }

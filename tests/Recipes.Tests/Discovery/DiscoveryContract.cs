@@ -1,6 +1,7 @@
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -60,9 +61,9 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
 
         await ((IAsyncDisposable)_one).DisposeAsync();
 
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => picking.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => picking.WaitAsync(Hang.Limit));
         Task updating = Task.Run(async () => await registration.UpdateAsync(One with { Enabled = false }));
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => updating.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => updating.WaitAsync(Hang.Limit));
         await registration.DisposeAsync();
     }
 
@@ -132,7 +133,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         await using IServiceRegistration two = _one.RegisterService(One with { Id = "two" });
         await using IServiceRegistration off = _one.RegisterService(One with { Id = "off", Enabled = false });
 
-        await first.WaitAsync(RecipeWorld.Limit);
+        await first.WaitAsync(Hang.Limit);
         await RecipeWorld.UntilAsync(() => Task.FromResult(picker.Pick()?.Id != picker.Pick()?.Id), "both instances are known");
 
         string[] picks = [.. Enumerable.Range(0, 4).Select(_ => picker.Pick()!.Id)];
@@ -152,7 +153,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         IServiceDirectory directory = _two.CreateServiceDirectory();
         using IServicePicker picker = directory.CreatePicker("stock");
 
-        ServiceInstance first = await picker.PickAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        ServiceInstance first = await picker.PickAsync().AsTask().WaitAsync(Hang.Limit);
         ServiceInstance second = picker.Pick()!;
 
         Assert.Equal([1, 2], new[] { first.Port!.Value, second.Port!.Value }.Order());
@@ -161,13 +162,13 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     private static async Task UntilAsync(IServiceRegistration registration, RegistrationState state) =>
-        await registration.Status.FirstAsync(status => status.State == state).Timeout(RecipeWorld.Limit).ToTask();
+        await registration.Status.FirstAsync(status => status.State == state).Timeout(Hang.Limit).ToTask();
 
     private sealed class LatestSnapshot(IObservable<ServiceSnapshot> snapshots)
     {
         private readonly IObservable<ServiceSnapshot> _latest = Replaying(snapshots);
 
-        public async Task UntilAsync(Func<ServiceSnapshot, bool> condition) => await _latest.FirstAsync(condition).Timeout(RecipeWorld.Limit).ToTask();
+        public async Task UntilAsync(Func<ServiceSnapshot, bool> condition) => await _latest.FirstAsync(condition).Timeout(Hang.Limit).ToTask();
 
         private static IObservable<ServiceSnapshot> Replaying(IObservable<ServiceSnapshot> snapshots)
         {

@@ -38,7 +38,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         Disconnect();
         using IServicePicker picker = Directory(TimeSpan.FromMilliseconds(100)).CreatePicker("stock");
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => picker.PickAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => picker.PickAsync().AsTask().WaitAsync(Hang.Limit));
         await UntilAsync(() => Record.Exception(() => picker.Pick()) is ConnectionUnavailableException);
         Assert.Throws<ConnectionUnavailableException>(() => picker.BeginCall());
 
@@ -59,7 +59,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
         tree.Send(TreeChangeKind.Suspended);
 
-        Assert.Same(outage, await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(RecipeWorld.Limit)));
+        Assert.Same(outage, await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit)));
         Assert.Throws<ConnectionUnavailableException>(() => picker.Pick());
         tree.Send(TreeChangeKind.Resynced);
         Assert.Null(picker.Pick());
@@ -75,7 +75,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
         await cancellation.CancelAsync();
 
-        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(RecipeWorld.Limit));
+        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Hang.Limit));
         Assert.Equal(cancellation.Token, error.CancellationToken);
     }
 
@@ -104,7 +104,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         _proxy.RefusesConnections = false;
         await _client!.ConnectAsync(Cancellation);
 
-        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(RecipeWorld.Limit);
+        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal("Stock", call.Instance.Name);
     }
 
@@ -172,7 +172,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         Task request = router.BeginCallAsync(Stock, null, Cancellation).AsTask();
         if (advancesTime)
             _time.Advance(TimeSpan.FromSeconds(5));
-        return await Assert.ThrowsAsync<HttpRequestException>(() => request.WaitAsync(RecipeWorld.Limit));
+        return await Assert.ThrowsAsync<HttpRequestException>(() => request.WaitAsync(Hang.Limit));
     }
 
     private IServiceDirectory Directory(TimeSpan operationTimeout)

@@ -121,7 +121,7 @@ public sealed class PickerTests : IDisposable
         Task<ServiceInstance>[] waiting = [.. Enumerable.Range(0, 50).Select(i => picker.PickAsync($"customer-{i}").AsTask())];
         Publish("a", "b", "c", "d");
 
-        ServiceInstance[] picks = await Task.WhenAll(waiting).WaitAsync(RecipeWorld.Limit);
+        ServiceInstance[] picks = await Task.WhenAll(waiting).WaitAsync(Hang.Limit);
 
         Assert.Equal(Enumerable.Range(0, 50).Select(i => picker.Pick($"customer-{i}")!.Id), picks.Select(static pick => pick.Id));
     }

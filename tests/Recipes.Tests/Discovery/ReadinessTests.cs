@@ -2,6 +2,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -36,7 +37,7 @@ public sealed class ReadinessTests
         Volatile.Write(ref broken, true);
         await UntilListedAsync(0);
         RegistrationStatus unready = await host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status
-            .FirstAsync(static s => s.Error is not null).Timeout(RecipeWorld.Limit).ToTask();
+            .FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
         Assert.Contains("no database", unready.Error!.Message, StringComparison.Ordinal);
         Volatile.Write(ref broken, false);
         await UntilListedAsync(1);
@@ -65,7 +66,7 @@ public sealed class ReadinessTests
         });
         using IHost host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
-        IObservable<RegistrationStatus> status = host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status.Timeout(RecipeWorld.Limit);
+        IObservable<RegistrationStatus> status = host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status.Timeout(Hang.Limit);
         Assert.Equal(
             "These readiness checks are unhealthy: warm.",
             (await status.FirstAsync(static s => s.Error is not null).ToTask()).Error!.Message);
@@ -76,8 +77,8 @@ public sealed class ReadinessTests
 
         Task stopping = host.StopAsync(TestContext.Current.CancellationToken);
 
-        await time.EndOneAsync(TestContext.Current.CancellationToken).WaitAsync(RecipeWorld.Limit);
-        await stopping.WaitAsync(RecipeWorld.Limit);
+        await time.EndOneAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit);
+        await stopping.WaitAsync(Hang.Limit);
     }
 
     /// <summary>As when a sink of the log is broken at the same time.</summary>
@@ -103,7 +104,7 @@ public sealed class ReadinessTests
         await host.StartAsync(TestContext.Current.CancellationToken);
         await RecipeWorld.UntilAsync(async () => (await directory.GetInstancesAsync("orders")).Count == 1, "the instance is listed");
         Volatile.Write(ref broken, true);
-        await log.Thrown.Task.WaitAsync(RecipeWorld.Limit);
+        await log.Thrown.Task.WaitAsync(Hang.Limit);
 
         await host.StopAsync(TestContext.Current.CancellationToken);
 

@@ -68,7 +68,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
                 (WebApplication old, int port) = _running[i];
                 Task stopping = old.StopAsync(Cancellation);
                 await ForgottenAsync(port);
-                await _time.EndOneAsync(Cancellation).WaitAsync(RecipeWorld.Limit, Cancellation);
+                await _time.EndOneAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
                 await stopping;
                 await old.DisposeAsync();
                 _running[i] = await StartAsync($"{round}-{i}");
@@ -150,7 +150,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         builder.Logging.ClearProviders();
         int port = LoopbackPort.Free();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
-        builder.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = TimeSpan.FromSeconds(60));
+        builder.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = Hang.Limit);
         builder.Services.AddSingleton<TimeProvider>(_time);
         builder.Services.AddCoordination(_server.ConnectionString).AddServiceRegistration("shop", o =>
         {

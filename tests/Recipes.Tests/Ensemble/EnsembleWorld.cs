@@ -41,7 +41,7 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
     {
         CoordinationClient client = await ConnectAsync(null);
         int port = ((IPEndPoint)client.Session.Server!).Port;
-        await Ensemble.GiveLeadershipAsync(Ensemble.Members.Single(member => member.Port == port).Id, Limit, Cancellation);
+        await Ensemble.GiveLeadershipAsync(Ensemble.Members.Single(member => member.Port == port).Id, Hang.Limit, Cancellation);
         return client;
     }
 
@@ -51,14 +51,14 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
         EmbeddedMember leader = await Ensemble.WaitForLeaderAsync(Cancellation);
         int epoch = leader.Epoch;
         await Ensemble.KillAsync(leader.Id);
-        await Ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch, Cancellation).AsTask().WaitAsync(Limit);
+        await Ensemble.WaitAsync(all => all.Leader is { } next && next.Epoch > epoch, Cancellation).AsTask().WaitAsync(Hang.Limit);
         return leader;
     }
 
     public async Task BringBackAsync(EmbeddedMember member)
     {
         await Ensemble.RestartAsync(member.Id, Cancellation);
-        await Ensemble.WaitForMemberAsync(member.Id, Cancellation).AsTask().WaitAsync(Limit);
+        await Ensemble.WaitForMemberAsync(member.Id, Cancellation).AsTask().WaitAsync(Hang.Limit);
     }
 
     public override async Task EndSessionAsync(ICoordinationClient client) => Assert.True(await Ensemble.ExpireSessionAsync(client.Session.Id));

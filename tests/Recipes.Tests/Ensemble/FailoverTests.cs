@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -61,7 +62,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.DoesNotContain(LeadershipState.Lost, states);
         Assert.Single(states, LeadershipState.Leading);
         await term.DisposeAsync();
-        await using LeaderTerm next = await waiting.WaitAsync(RecipeWorld.Limit, Cancellation);
+        await using LeaderTerm next = await waiting.WaitAsync(Hang.Limit, Cancellation);
         Assert.True(next.FencingToken > term.FencingToken);
     }
 
@@ -83,7 +84,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
             if (view.Current?.Data.Span.SequenceEqual("after"u8) == true && view.Freshness != Freshness.Suspended)
                 changed.TrySetResult(view);
         });
-        await first.Task.WaitAsync(RecipeWorld.Limit, Cancellation);
+        await first.Task.WaitAsync(Hang.Limit, Cancellation);
 
         // Changed by the others while this client is without a server.
         EmbeddedMember[] others = [.. _world.Ensemble.Members.Where(member => member != _world.Ensemble.Leader)];
@@ -91,8 +92,8 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         CoordinationClient writer = await _world.ConnectAsync(others[0]);
         await writer.SetAsync(Path, "after"u8.ToArray(), cancellationToken: Cancellation);
 
-        await suspended.Task.WaitAsync(RecipeWorld.Limit, Cancellation);
-        await changed.Task.WaitAsync(RecipeWorld.Limit, Cancellation);
+        await suspended.Task.WaitAsync(Hang.Limit, Cancellation);
+        await changed.Task.WaitAsync(Hang.Limit, Cancellation);
         Freshness[] order = [.. seen];
         int at = Array.IndexOf(order, Freshness.Suspended);
         Assert.Equal(Freshness.Live, order[0]);
@@ -116,7 +117,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
             EmbeddedMember killed = round < 2 ? await _world.KillLeaderAsync() : _world.Ensemble.Members.First(member => member != _world.Ensemble.Leader);
             if (round == 2)
                 await _world.Ensemble.KillAsync(killed.Id);
-            await Task.WhenAll(clients.Select(static client => client.ConnectAsync(Cancellation).AsTask())).WaitAsync(RecipeWorld.Limit, Cancellation);
+            await Task.WhenAll(clients.Select(static client => client.ConnectAsync(Cancellation).AsTask())).WaitAsync(Hang.Limit, Cancellation);
             Assert.Equal(clients.Count, await CountAsync(clients[round]));
             await _world.BringBackAsync(killed);
         }
@@ -145,18 +146,18 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _world.Ensemble.PartitionAsync([leader.Id], others);
         await _world.Ensemble.WaitAsync(
-            all => all.Leader is { } next && next.Epoch > epoch && leader.State == EmbeddedMemberState.Looking, Cancellation).AsTask().WaitAsync(RecipeWorld.Limit);
+            all => all.Leader is { } next && next.Epoch > epoch && leader.State == EmbeddedMemberState.Looking, Cancellation).AsTask().WaitAsync(Hang.Limit);
 
         // Nobody is served there any more: a read has no server until the links are healed.
         Task<Znode?> read = stranded.TryGetAsync(Path, Cancellation).AsTask();
-        await home.ConnectAsync(Cancellation).AsTask().WaitAsync(RecipeWorld.Limit, Cancellation);
+        await home.ConnectAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
         Znode marker = await home.CreateAsync("/majority", default, new() { SurviveLostReply = true }, Cancellation);
         Assert.True((int)(marker.Stat.Czxid >> 32) > epoch);
 
         await _world.Ensemble.HealAsync();
-        await _world.Ensemble.WaitForMemberAsync(leader.Id, Cancellation).AsTask().WaitAsync(RecipeWorld.Limit);
+        await _world.Ensemble.WaitForMemberAsync(leader.Id, Cancellation).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal(EmbeddedMemberState.Following, leader.State);
-        Assert.NotNull(await read.WaitAsync(RecipeWorld.Limit, Cancellation));
+        Assert.NotNull(await read.WaitAsync(Hang.Limit, Cancellation));
 
         await writing.CancelAsync();
         List<string> acknowledged = await writer;

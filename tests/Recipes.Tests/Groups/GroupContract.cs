@@ -2,6 +2,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Text;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -54,7 +55,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         await RecipeWorld.UntilAsync(
             async () => await _two.ExistsAsync(one.Path) is { } stat && stat.EphemeralOwner != session,
             "the member is there with the new session");
-        await one.Status.FirstAsync(static s => s.State == PersistentNodeState.Present).Timeout(RecipeWorld.Limit).ToTask();
+        await one.Status.FirstAsync(static s => s.State == PersistentNodeState.Present).Timeout(Hang.Limit).ToTask();
         await _two.SetAsync(one.Path, "rubbish"u8.ToArray());
         await UntilAsync(_two.CreateGroup(Path), "one=v1");
         long czxid = (await _two.ExistsAsync(one.Path))!.Value.Czxid;
@@ -71,11 +72,11 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         IPersistentNode first = _one.CreateGroup(Path).Join("same", "first"u8.ToArray());
         await first.WaitUntilPresentAsync();
         IPersistentNode second = (byTheSameClient ? _one : _two).CreateGroup(Path).Join("same", "second"u8.ToArray());
-        await second.Status.FirstAsync(static s => s.Error is ZnodeExistsException).Timeout(RecipeWorld.Limit).ToTask();
+        await second.Status.FirstAsync(static s => s.Error is ZnodeExistsException).Timeout(Hang.Limit).ToTask();
 
         await UntilAsync(_two.CreateGroup(Path), "same=first");
         await first.DisposeAsync();
-        await second.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await second.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         await UntilAsync(_one.CreateGroup(Path), "same=second");
         await second.DisposeAsync();
         Assert.Empty(await _one.CreateGroup(Path).GetMembersAsync());
@@ -87,7 +88,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         await using IPersistentNode first = _one.CreateGroup(Path).Join("same");
         await first.WaitUntilPresentAsync();
         IPersistentNode second = _two.CreateGroup(Path).Join("same");
-        await second.Status.FirstAsync(static s => s.Error is ZnodeExistsException).Timeout(RecipeWorld.Limit).ToTask();
+        await second.Status.FirstAsync(static s => s.Error is ZnodeExistsException).Timeout(Hang.Limit).ToTask();
         long czxid = (await _two.ExistsAsync(first.Path))!.Value.Czxid;
 
         await second.DisposeAsync();
@@ -117,7 +118,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         IPersistentNode first = _one.KeepNode("/kept/once", "first"u8.ToArray(), new() { Ephemeral = false });
         await first.WaitUntilPresentAsync();
         IPersistentNode second = _two.KeepNode("/kept/once", "second"u8.ToArray(), new() { Ephemeral = false });
-        await second.Status.FirstAsync(static s => s.Error is ZnodeExistsException).Timeout(RecipeWorld.Limit).ToTask();
+        await second.Status.FirstAsync(static s => s.Error is ZnodeExistsException).Timeout(Hang.Limit).ToTask();
 
         Znode znode = (await _two.TryGetAsync(first.Path))!;
         Assert.Equal((0, "first"), (znode.Stat.Version, Encoding.UTF8.GetString(znode.Data.Span)));
@@ -138,14 +139,14 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
 
         await ((IAsyncDisposable)_one).DisposeAsync();
 
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(RecipeWorld.Limit));
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => setting.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Hang.Limit));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => setting.WaitAsync(Hang.Limit));
         await second.DisposeAsync();
     }
 
     private static async Task UntilAsync(IGroup group, string members) => await group
         .FirstAsync(view => string.Join(' ', view.Members.Select(static m => $"{m.Id}={Encoding.UTF8.GetString(m.Data.Span)}")) == members)
-        .Timeout(RecipeWorld.Limit)
+        .Timeout(Hang.Limit)
         .ToTask();
 }
 

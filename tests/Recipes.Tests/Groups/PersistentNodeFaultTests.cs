@@ -68,9 +68,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         else
             client.Before = HangAsync;
         IPersistentNode node = client.KeepNode(Path);
-        await reached.Task.WaitAsync(RecipeWorld.Limit);
+        await reached.Task.WaitAsync(Hang.Limit);
 
-        await node.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Null(_world.Tree.Find(Path));
     }
@@ -84,7 +84,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
             : Task.CompletedTask;
 
         IPersistentNode node = client.KeepNode(Path, "mine"u8.ToArray(), new() { Ephemeral = false });
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         await node.DisposeAsync();
 
         Assert.Null(_world.Tree.Find(Path));
@@ -98,14 +98,14 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(4));
         IPersistentNode node = client.KeepNode(Path, options: new() { Ephemeral = false });
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         proxy.RefusesConnections = true;
         proxy.CutAll();
         await RecipeWorld.UntilCancelledAsync(client.Session.Lost);
 
         Task disposed = node.DisposeAsync().AsTask();
         proxy.RefusesConnections = false;
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
         await client.DisposeAsync();
 
         await using var other = CoordinationClient.Create(server.ConnectionString);
@@ -122,7 +122,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
             : Task.CompletedTask;
 
         await using IPersistentNode node = client.KeepNode(Path);
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal(1, creates);
         Assert.Equal(client.Session.Id, _world.Tree.Find(Path)!.Stat.EphemeralOwner);
@@ -137,7 +137,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         var time = new FakeTimeProvider();
         await using var node = new PersistentNode(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, new());
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         int tries = 0;
         client.Before = (step, path, _) =>
         {
@@ -150,7 +150,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         if (write == "create")
             _world.Tree.Delete(Path);
         Task setting = node.SetAsync("too large"u8.ToArray()).AsTask();
-        await node.Status.FirstAsync(static status => status.Error is OutcomeUnknownException).Timeout(RecipeWorld.Limit).ToTask();
+        await node.Status.FirstAsync(static status => status.Error is OutcomeUnknownException).Timeout(Hang.Limit).ToTask();
 
         Assert.InRange(Volatile.Read(ref tries), 1, 2);
         client.Before = null;
@@ -174,7 +174,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await using var client = CoordinationClient.Create(proxy.ConnectionString, o => o.MaxRequestSize = limit);
         await using IPersistentNode node = client.KeepNode(Path, new byte[2_000_000]);
 
-        PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(RecipeWorld.Limit).ToTask();
+        PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(Hang.Limit).ToTask();
 
         Assert.Equal(told, Assert.IsAssignableFrom<CoordinationException>(status.Error).Code);
         Assert.InRange(proxy.AcceptedConnections, 1, connections);
@@ -191,11 +191,11 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         // Its time stands still: whoever waited for some of it would do so for good.
         await using var node = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, new FakeTimeProvider()), Path, default, new() { Ephemeral = ephemeral });
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         (client.Outage, client.IsFull) = (room.Task, true);
 
-        await node.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.NotNull(_world.Tree.Find(Path));
         Assert.False(KeptPaths.TryTake(client, Path, this));
@@ -210,23 +210,23 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     {
         FakeClient client = _world.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());
-        await first.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await first.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Before = (step, _, _) => step == "exists" && (asked.TrySetResult() || asked.Task.IsCompleted) ? answered.Task : Task.CompletedTask;
         Task disposing = first.DisposeAsync().AsTask();
-        await asked.Task.WaitAsync(RecipeWorld.Limit);
+        await asked.Task.WaitAsync(Hang.Limit);
         client.ExpireSession();
-        await disposing.WaitAsync(RecipeWorld.Limit);
+        await disposing.WaitAsync(Hang.Limit);
 
         var created = new TaskCompletionSource<long>();
         client.After = (step, _, _) => Task.FromResult(step == "create" && created.TrySetResult(_world.Tree.Find(Path)!.Stat.Czxid));
         var time = new FakeTimeProvider();
         await using var second = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, "second"u8.ToArray(), new());
-        await second.Status.FirstAsync(static status => status is not { State: PersistentNodeState.Pending, Error: null }).Timeout(RecipeWorld.Limit).ToTask();
+        await second.Status.FirstAsync(static status => status is not { State: PersistentNodeState.Pending, Error: null }).Timeout(Hang.Limit).ToTask();
         answered.SetResult();
-        await first.Status.LastAsync().Timeout(RecipeWorld.Limit).ToTask();
+        await first.Status.LastAsync().Timeout(Hang.Limit).ToTask();
         Task present = second.WaitUntilPresentAsync().AsTask();
         await RecipeWorld.UntilAsync(
             () =>

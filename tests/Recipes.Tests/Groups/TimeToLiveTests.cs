@@ -91,7 +91,7 @@ public sealed class TimeToLiveTests
         await using var client = CoordinationClient.Create(server.ConnectionString);
         await using IPersistentNode node = client.KeepNode(Path, default, Options);
 
-        PersistentNodeStatus status = await node.Status.FirstAsync(static s => s.Error is not null).Timeout(RecipeWorld.Limit).ToTask();
+        PersistentNodeStatus status = await node.Status.FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
 
         Assert.Contains("extendedTypesEnabled", status.Error!.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentOutOfRangeException>(() => client.KeepNode(Path, default, new() { TimeToLive = TimeSpan.Zero }));

@@ -31,7 +31,7 @@ public sealed class HandoverTests
         Assert.False(next.IsCompleted);
         first.Finish();
 
-        await using LeaderTerm leading = await next.WaitAsync(RecipeWorld.Limit);
+        await using LeaderTerm leading = await next.WaitAsync(Hang.Limit);
         Assert.Equal(TimeSpan.Zero, time.Elapsed);
         await first.StoppingAsync(CancellationToken.None);
     }
@@ -78,12 +78,12 @@ public sealed class HandoverTests
         await hasty.StartAsync(CancellationToken.None);
         (_, CancellationToken stopping) = await hasty.NextTermAsync();
 
-        await hasty.StoppingAsync(CancellationToken.None).WaitAsync(RecipeWorld.Limit);
+        await hasty.StoppingAsync(CancellationToken.None).WaitAsync(Hang.Limit);
 
         Assert.True(stopping.IsCancellationRequested);
         (LeaderTerm again, _) = await worker.NextTermAsync();
         worker.Finish();
-        await worker.StoppingAsync(CancellationToken.None).WaitAsync(RecipeWorld.Limit);
+        await worker.StoppingAsync(CancellationToken.None).WaitAsync(Hang.Limit);
         Assert.False(await again.ConfirmAsync());
     }
 
@@ -102,9 +102,9 @@ public sealed class HandoverTests
 
         await Assert.ThrowsAsync<TimeoutException>(() => next.WaitAsync(TimeSpan.FromMilliseconds(200)));
         worker.Finish();
-        await using LeaderTerm leading = await next.WaitAsync(RecipeWorld.Limit);
+        await using LeaderTerm leading = await next.WaitAsync(Hang.Limit);
         Assert.False(worker.IsLeading);
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
     }
 
     internal static Worker NewWorker(
@@ -136,7 +136,7 @@ public sealed class HandoverTests
 
         public async Task<(LeaderTerm Term, CancellationToken Stopping)> NextTermAsync()
         {
-            Assert.True(await _begun.WaitAsync(RecipeWorld.Limit));
+            Assert.True(await _begun.WaitAsync(Hang.Limit));
             Assert.True(_terms.TryDequeue(out (LeaderTerm, CancellationToken) term));
             return term;
         }

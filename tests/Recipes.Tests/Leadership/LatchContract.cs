@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -35,7 +36,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         foreach (Participant participant in before)
             Assert.Equal((await _one.ExistsAsync(participant.Path))!.Value.Ctime, participant.Since.ToUnixTimeMilliseconds());
         await first.DisposeAsync();
-        await using LeaderTerm second = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using LeaderTerm second = await waiting.WaitAsync(Hang.Limit);
         IReadOnlyList<Participant> after = await ada.GetParticipantsAsync();
 
         Assert.Equal([("ada", true), ("bob", false)], before.Select(static p => (p.Id, p.IsLeader)));
@@ -55,7 +56,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await World.EndSessionAsync(_one);
 
         await RecipeWorld.UntilCancelledAsync(first.HandleLostToken);
-        await using LeaderTerm second = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using LeaderTerm second = await waiting.WaitAsync(Hang.Limit);
         Assert.False(await first.ConfirmAsync());
         Assert.True(second.FencingToken > first.FencingToken);
     }
@@ -89,7 +90,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await World.EndSessionAsync(_one);
         await RecipeWorld.UntilCancelledAsync(first.HandleLostToken);
 
-        Assert.True(await terms.MoveNextAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+        Assert.True(await terms.MoveNextAsync().AsTask().WaitAsync(Hang.Limit));
         Assert.True(await terms.Current.ConfirmAsync());
     }
 
@@ -121,7 +122,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
 
         await latch.DisposeAsync();
 
-        await completed.Task.WaitAsync(RecipeWorld.Limit);
+        await completed.Task.WaitAsync(Hang.Limit);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => second);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await latch.WaitForLeadershipAsync());
         Assert.Equal([LeadershipState.Idle, LeadershipState.Waiting, LeadershipState.Leading, LeadershipState.Resigned], seen);

@@ -1,4 +1,5 @@
 using System.Reactive.Linq;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -25,11 +26,11 @@ public sealed class LatchDisposeTests : IAsyncDisposable
                 await latch.DisposeAsync();
                 Assert.NotEqual(LeadershipState.Leading, (await latch.Changes.FirstAsync()).State);
             }))];
-            await Task.WhenAll(disposing).WaitAsync(RecipeWorld.Limit, TestContext.Current.CancellationToken);
+            await Task.WhenAll(disposing).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
 
             try
             {
-                LeaderTerm term = await waiting.WaitAsync(RecipeWorld.Limit, TestContext.Current.CancellationToken);
+                LeaderTerm term = await waiting.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
                 Assert.False(await term.ConfirmAsync(TestContext.Current.CancellationToken));
             }
             catch (ObjectDisposedException)

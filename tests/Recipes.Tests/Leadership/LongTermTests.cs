@@ -1,3 +1,4 @@
+using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
@@ -26,10 +27,10 @@ public sealed class LongTermTests
         await using var latch = new LeaderLatch(context, "/leaders/long", new LeaderLatchOptions { MaximumTerm = TimeSpan.FromDays(40) });
 
         for (int attempt = 0; attempt < 2; attempt++)
-            await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await latch.WaitForLeadershipAsync()).WaitAsync(RecipeWorld.Limit);
+            await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await latch.WaitForLeadershipAsync()).WaitAsync(Hang.Limit);
 
         await using ILeaderLatch other = world.NewClient().CreateLeaderLatch("/leaders/long");
-        await using LeaderTerm term = await other.WaitForLeadershipAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await using LeaderTerm term = await other.WaitForLeadershipAsync().AsTask().WaitAsync(Hang.Limit);
         Assert.Equal(0, client.Holds);
     }
 

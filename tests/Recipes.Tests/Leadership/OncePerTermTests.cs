@@ -27,7 +27,7 @@ public sealed class OncePerTermTests
             await other.RequestHandoverAsync();
 
         Assert.True((await service.NextRunAsync()).FencingToken > first.FencingToken);
-        await service.StopAsync(CancellationToken.None).WaitAsync(RecipeWorld.Limit);
+        await service.StopAsync(CancellationToken.None).WaitAsync(Hang.Limit);
         Assert.Empty(world.Tree.Children("/leaders/once"));
     }
 
@@ -58,7 +58,7 @@ public sealed class OncePerTermTests
         private readonly Channel<LeaderTerm> _runs = Channel.CreateUnbounded<LeaderTerm>();
         private int _failures = failures;
 
-        public Task<LeaderTerm> NextRunAsync() => _runs.Reader.ReadAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        public Task<LeaderTerm> NextRunAsync() => _runs.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
 
         protected override async Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken)
         {

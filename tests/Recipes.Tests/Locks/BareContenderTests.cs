@@ -18,7 +18,7 @@ public sealed class BareContenderTests
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var holder = CoordinationClient.Create(server.ConnectionString);
         await using var leaving = CoordinationClient.Create(server.ConnectionString);
-        await using IDistributedLockHandle held = await holder.CreateLock(Path, Options).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle held = await holder.CreateLock(Path, Options).AcquireAsync(Hang.Limit);
 
         Assert.Null(await leaving.CreateLock(Path, Options).TryAcquireAsync());
         Assert.NotNull(await leaving.DetachAsync());
@@ -44,7 +44,7 @@ public sealed class BareContenderTests
             throw new OutcomeUnknownException("The reply was lost.", path);
         };
 
-        await using IDistributedLockHandle handle = await client.CreateLock(Path, Options).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await client.CreateLock(Path, Options).AcquireAsync(Hang.Limit);
 
         Assert.Single(world.Tree.Children(Path));
         await RecipeWorld.UntilCancelledAsync(handle.ReleaseRequestedToken);
@@ -60,7 +60,7 @@ public sealed class BareContenderTests
         client.Before = (step, path, _) => step == "exists" && refused.TrySetResult()
             ? throw new CoordinationException(ErrorCode.ThrottledOp, "Too many requests.", path)
             : Task.CompletedTask;
-        await refused.Task.WaitAsync(RecipeWorld.Limit);
+        await refused.Task.WaitAsync(Hang.Limit);
 
         await world.NewClient().DeleteAsync($"{Path}/{world.Tree.Children(Path).Single()}");
 
@@ -75,7 +75,7 @@ public sealed class BareContenderTests
         IDistributedLockHandle handle = await client.CreateLock(Path, Options).AcquireAsync();
         client.Before = static (step, path, _) => step == "delete" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
 
-        await handle.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await handle.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Single(world.Tree.Children(Path));
 

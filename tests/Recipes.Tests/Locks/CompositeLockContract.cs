@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -54,7 +55,7 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
     [Fact]
     public async Task A_name_given_twice_is_one_lock()
     {
-        await using IDistributedCompositeLockHandle handle = await _one.CreateCompositeLock([Paths[0], Paths[0]]).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedCompositeLockHandle handle = await _one.CreateCompositeLock([Paths[0], Paths[0]]).AcquireAsync(Hang.Limit);
 
         Assert.Equal(2, handle.Holds.Count);
         Assert.Same(handle.Holds[0], handle.Holds[1]);
@@ -67,7 +68,7 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
     public async Task Composites_that_share_locks_in_opposite_order_do_not_block_each_other()
     {
         int inside = 0;
-        await Task.WhenAll(ContendAsync(_one, [0, 1, 2]), ContendAsync(_two, [2, 1, 0]), ContendAsync(_one, [1, 2, 0])).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(ContendAsync(_one, [0, 1, 2]), ContendAsync(_two, [2, 1, 0]), ContendAsync(_one, [1, 2, 0])).WaitAsync(Hang.Limit);
         await RecipeWorld.UntilChildrenAsync(_one, Paths[0].Value, 0);
 
         async Task ContendAsync(ICoordinationClient client, int[] order)

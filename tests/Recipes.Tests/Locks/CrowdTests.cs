@@ -11,8 +11,6 @@ public sealed class CrowdTests
     private const int Clients = 4;
     private const int ContendersPerClient = 12;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
-
     private readonly Lock _gate = new();
     private long _highest;
     private int _holds;
@@ -47,13 +45,13 @@ public sealed class CrowdTests
         }
 
         await over.CancelAsync();
-        await Task.WhenAll(crowd).WaitAsync(Limit, cancellation);
+        await Task.WhenAll(crowd).WaitAsync(Hang.Limit, cancellation);
         Assert.True(_holds > 10, $"only {_holds} holds");
 
         // Whoever was in the queue has left it, without the help of a session's end.
         await RecipeWorld.UntilChildrenAsync(clients[0], Path, 0);
         foreach (CoordinationClient client in clients)
-            await client.DisposeAsync().AsTask().WaitAsync(Limit, cancellation);
+            await client.DisposeAsync().AsTask().WaitAsync(Hang.Limit, cancellation);
     }
 
     private async Task ContendAsync(CoordinationClient client, Random random, CancellationToken over)

@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.Recipes.Tests;
 
 /// <summary>What comes while a writer becomes a reader.</summary>
@@ -27,7 +29,7 @@ public sealed class DowngradeFaultTests
         Assert.True(await asker.CreateReaderWriterLock(Path).RequestReleaseAsync());
         over.SetResult();
 
-        await using IDistributedLockHandle reading = await downgrading!.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle reading = await downgrading!.WaitAsync(Hang.Limit);
         await RecipeWorld.UntilCancelledAsync(reading.ReleaseRequestedToken);
     }
 }

@@ -12,7 +12,6 @@ public sealed class HerdTests(ITestOutputHelper output)
 {
     private const string Path = "/locks/herd";
     private static readonly int Contenders = ProofScale.Of(40, 200, 500);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentQueue<(int Connection, string Path)> _events = new();
 
@@ -41,15 +40,15 @@ public sealed class HerdTests(ITestOutputHelper output)
 
             // Everybody watches somebody: the holder its own znode, the others whoever is ahead.
             await Eventually.HoldsAsync(
-                async () => await CountWatchesAsync(port) >= Contenders, Patience, () => "not everybody waits", Cancellation);
+                async () => await CountWatchesAsync(port) >= Contenders, Hang.Limit, () => "not everybody waits", Cancellation);
             _events.Clear();
-            Assert.True(await news.WaitAsync(Patience, Cancellation));
+            Assert.True(await news.WaitAsync(Hang.Limit, Cancellation));
             for (int left = Contenders - 1; left >= 0; left--)
             {
                 Assert.True(holds.TryDequeue(out (int Connection, IDistributedLockHandle Handle) hold));
                 string path = hold.Handle.HolderPath!.Value.Value;
                 await hold.Handle.DisposeAsync();
-                Assert.True(left == 0 || await news.WaitAsync(Patience, Cancellation), $"nobody holds, though {left} wait");
+                Assert.True(left == 0 || await news.WaitAsync(Hang.Limit, Cancellation), $"nobody holds, though {left} wait");
 
                 // Who releases may hear of its own znode; of the others only one hears anything, and that one holds.
                 IEnumerable<int> told = _events.Where(one => one.Connection != hold.Connection).Select(static one => one.Connection);

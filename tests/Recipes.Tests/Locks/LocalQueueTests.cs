@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -16,18 +17,18 @@ public sealed class LocalQueueTests
         IDistributedLockHandle first = await mutex.AcquireAsync();
         Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1, () => mutex.AcquireAsync());
         await first.DisposeAsync();
-        IDistributedLockHandle second = await waiters[0].WaitAsync(RecipeWorld.Limit);
+        IDistributedLockHandle second = await waiters[0].WaitAsync(Hang.Limit);
 
         await log.Other.DeleteAsync((await mutex.InspectAsync()).Contenders[1].Path);
         await second.DisposeAsync();
 
         foreach (Task<IDistributedLockHandle> waiter in waiters[2..])
         {
-            await using IDistributedLockHandle handle = await waiter.WaitAsync(RecipeWorld.Limit);
+            await using IDistributedLockHandle handle = await waiter.WaitAsync(Hang.Limit);
             Assert.False(waiters[1].IsCompleted);
         }
 
-        await using IDistributedLockHandle last = await waiters[1].WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle last = await waiters[1].WaitAsync(Hang.Limit);
         Assert.True(await last.ConfirmAsync());
     }
 
@@ -65,8 +66,8 @@ public sealed class LocalQueueTests
         await RecipeWorld.UntilChildrenAsync(log.Other, Path, 3);
         Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 3, async () => await own.AcquireWriteLockAsync());
         await first.DisposeAsync();
-        await (await second.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
-        IDistributedWriteLockHandle writing = await third.WaitAsync(RecipeWorld.Limit);
+        await (await second.WaitAsync(Hang.Limit)).DisposeAsync();
+        IDistributedWriteLockHandle writing = await third.WaitAsync(Hang.Limit);
 
         IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
         await RecipeWorld.UntilAsync(
@@ -108,7 +109,7 @@ public sealed class LocalQueueTests
 
         Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
         await held.DisposeAsync();
-        await Task.WhenAll(waiters).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -121,7 +122,7 @@ public sealed class LocalQueueTests
         Task<bool> next = Task.Run(async () =>
         {
             await using IDistributedLockHandle handle = await mutex.AcquireAsync();
-            return released.Wait(RecipeWorld.Limit);
+            return released.Wait(Hang.Limit);
         });
         await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
 
@@ -142,6 +143,6 @@ public sealed class LocalQueueTests
     private static async Task DrainAsync(Task<IDistributedLockHandle>[] waiters)
     {
         foreach (Task<IDistributedLockHandle> waiter in waiters)
-            await (await waiter.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+            await (await waiter.WaitAsync(Hang.Limit)).DisposeAsync();
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -84,7 +85,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         }
 
         await first.DisposeAsync();
-        await Task.WhenAll(waiters).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
 
         Assert.Equal([0, 1, 2, 3], order);
 
@@ -101,7 +102,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         var tokens = new List<long>();
         int inside = 0;
 
-        await Task.WhenAll(ContendAsync(_one), ContendAsync(_two), ContendAsync(_one), ContendAsync(_two)).WaitAsync(RecipeWorld.Limit * 2);
+        await Task.WhenAll(ContendAsync(_one), ContendAsync(_two), ContendAsync(_one), ContendAsync(_two)).WaitAsync(Hang.Limit * 2);
 
         Assert.Equal(200, tokens.Count);
         Assert.True(tokens.Zip(tokens.Skip(1)).All(static pair => pair.First < pair.Second), "Every holder's token exceeds that of the holder before.");
@@ -130,7 +131,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         await World.EndSessionAsync(_one);
 
         await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
-        await using IDistributedLockHandle next = await rival.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle next = await rival.WaitAsync(Hang.Limit);
         Assert.Equal(TimeSpan.Zero, handle.SafeFor);
         Assert.False(await handle.ConfirmAsync());
         Assert.True(next.FencingToken > handle.FencingToken);
@@ -151,7 +152,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
             async () => await RecipeWorld.ChildrenAsync(_one, Path) is { Count: 2 } names && !names.Contains(before), "a new contender stands in the queue");
         await handle.DisposeAsync();
 
-        await using IDistributedLockHandle next = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle next = await waiting.WaitAsync(Hang.Limit);
         Assert.True(await next.ConfirmAsync());
     }
 
@@ -208,7 +209,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         Assert.Equal(foreign.Path, (await _one.CreateLock(Path).InspectAsync()).Holder!.Path);
         await _two.DeleteAsync(foreign.Path);
 
-        await using IDistributedLockHandle handle = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -279,7 +280,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         await heard.UntilAsync(1);
         await holder.DisposeAsync();
 
-        await using IDistributedLockHandle handle = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
         Assert.Equal([2, 1], heard.WhileWaiting);
     }
 

@@ -30,7 +30,7 @@ public sealed class LockCostTests
         await RecipeWorld.UntilAsync(() => Task.FromResult(log.Requests.Contains(OpCode.GetChildren2)), "the requests are sent");
         OpCode[] withoutResponse = [.. log.Requests];
         log.Proxy.Heal();
-        await using IDistributedLockHandle handle = await acquiring.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);
 
         // The holder's own watch and the cleanup can follow at any time, but they neither create nor list.
         Assert.Equal(withoutResponse, log.Requests.Where(static type => type is OpCode.CreateContainer or OpCode.Create2 or OpCode.GetChildren2));
@@ -57,7 +57,7 @@ public sealed class LockCostTests
         await RecipeWorld.UntilChildrenAsync(log.Other, kind == "semaphore" ? Path + "/locks" : Path, kind == "semaphore" ? Waiters : Waiters + 1);
 
         await held.DisposeAsync();
-        await Task.WhenAll(waiters).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
 
         Assert.Equal(tokens.Order(), tokens);
         Assert.InRange(log.ResponseBytes / Waiters, 1, BytesPerWaiter);
@@ -79,7 +79,7 @@ public sealed class LockCostTests
         }
 
         await held.DisposeAsync();
-        await Task.WhenAll(waiters).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
 
         Assert.Equal(Enumerable.Range(0, Waiters), order);
         Assert.InRange(log.ResponseBytes / (Waiters / 2), 1, BytesPerWaiter);
@@ -104,7 +104,7 @@ public sealed class LockCostTests
 
         time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.All(await Task.WhenAll(waiters).WaitAsync(RecipeWorld.Limit), Assert.Null);
+        Assert.All(await Task.WhenAll(waiters).WaitAsync(Hang.Limit), Assert.Null);
         Assert.InRange(log.ResponseBytes / Waiters, 1, BytesPerWaiter);
         await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1);
     }

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -25,11 +26,11 @@ public sealed class LockFaultTests : IAsyncDisposable
         Task expired = AtStep(client, step, client.ExpireSession);
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
 
-        await expired.WaitAsync(RecipeWorld.Limit);
+        await expired.WaitAsync(Hang.Limit);
         await RecipeWorld.UntilChildrenAsync(holder, Path, 2);
 
         await held.DisposeAsync();
-        await (await waiting.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+        await (await waiting.WaitAsync(Hang.Limit)).DisposeAsync();
     }
 
     [Theory]
@@ -85,10 +86,10 @@ public sealed class LockFaultTests : IAsyncDisposable
         ReleaseWhenWaiting(client, held, step);
 
         Task<IDistributedLockHandle> acquiring = client.CreateLock(Path).AcquireAsync().AsTask();
-        await reached.WaitAsync(RecipeWorld.Limit);
+        await reached.WaitAsync(Hang.Limit);
         await held.DisposeAsync();
 
-        await using IDistributedLockHandle handle = await acquiring.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);
         Assert.True(await handle.ConfirmAsync());
         Assert.Equal(client.Session.Id, _world.Tree.Find(handle.HolderPath!.Value)!.Stat.EphemeralOwner);
         Assert.Single(_world.Tree.Children(Path));
@@ -149,11 +150,11 @@ public sealed class LockFaultTests : IAsyncDisposable
             return Task.CompletedTask;
         };
         Task<IDistributedLockHandle> acquiring = client.CreateLock(Path).AcquireAsync().AsTask();
-        await Task.WhenAny(again.Task, acquiring).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAny(again.Task, acquiring).WaitAsync(Hang.Limit);
 
         await held.DisposeAsync();
 
-        await using IDistributedLockHandle handle = await acquiring.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -203,7 +204,7 @@ public sealed class LockFaultTests : IAsyncDisposable
 
         Assert.Equal(before, _world.Tree.Children(Path));
         await held.DisposeAsync();
-        await using IDistributedLockHandle handle = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
         Assert.Contains(handle.HolderPath!.Value.Name, before);
     }
 
@@ -222,7 +223,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         client.ExpireSession();
         await held.DisposeAsync();
 
-        await using IDistributedLockHandle handle = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
         Assert.Equal(3, entries);
         Assert.True(await handle.ConfirmAsync());
     }
@@ -244,7 +245,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         };
 
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
-        await waits.Task.WaitAsync(RecipeWorld.Limit);
+        await waits.Task.WaitAsync(Hang.Limit);
 
         Assert.NotEmpty(client.Lists);
         await RecipeWorld.UntilAsync(
@@ -256,7 +257,7 @@ public sealed class LockFaultTests : IAsyncDisposable
             "the lists are garbage");
         Assert.False(waiting.IsCompleted);
         await held.DisposeAsync();
-        await (await waiting.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+        await (await waiting.WaitAsync(Hang.Limit)).DisposeAsync();
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class LockHandoverTests
 
             await held.DisposeAsync();
 
-            IDistributedLockHandle next = await waiting.WaitAsync(TimeSpan.FromSeconds(20));
+            IDistributedLockHandle next = await waiting.WaitAsync(Hang.Limit);
             Assert.Equal(1 + round, log.Proxy.AcceptedConnections);
             log.Proxy.Heal();
             await next.DisposeAsync();
@@ -38,7 +38,7 @@ public sealed class LockHandoverTests
         log.Proxy.BlackHole(FrameDirection.ToServer);
         long written = (await log.Other.CreateAsync("/balance")).Stat.Czxid;
         await held.DisposeAsync();
-        await using IDistributedLockHandle next = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle next = await waiting.WaitAsync(Hang.Limit);
         var offered = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         log.Proxy.Filter = frame =>
         {
@@ -50,7 +50,7 @@ public sealed class LockHandoverTests
         log.Proxy.CutAll();
         log.Proxy.Heal();
 
-        Assert.InRange(await offered.Task.WaitAsync(RecipeWorld.Limit), written, long.MaxValue);
+        Assert.InRange(await offered.Task.WaitAsync(Hang.Limit), written, long.MaxValue);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class LockHandoverTests
         await UntilWatchingAsync(log);
         Assert.False(waiting.IsCompleted);
         await held.DisposeAsync();
-        await (await waiting.WaitAsync(RecipeWorld.Limit)).DisposeAsync();
+        await (await waiting.WaitAsync(Hang.Limit)).DisposeAsync();
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class LockHandoverTests
         await log.Client.CreateAsync($"{Path}/note", default, new() { Kind = Client.CreateKind.Ephemeral });
         await held.DisposeAsync();
 
-        await using IDistributedLockHandle next = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle next = await waiting.WaitAsync(Hang.Limit);
         Assert.NotEqual(own, next.HolderPath!.Value.Name);
         Assert.True(await next.ConfirmAsync());
     }

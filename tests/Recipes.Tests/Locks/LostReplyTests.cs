@@ -23,7 +23,7 @@ public sealed class LostReplyTests
         await client.ConnectAsync();
         _ = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
 
-        await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
         await RecipeWorld.UntilAsync(async () => await handle.ConfirmAsync(), "the hold is confirmed");
         string name = Assert.Single(await RecipeWorld.ChildrenAsync(observer, Path));
@@ -37,7 +37,7 @@ public sealed class LostReplyTests
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var observer = CoordinationClient.Create(server.ConnectionString);
         await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(40));
-        await using IDistributedLockHandle held = await observer.CreateLock(Path).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle held = await observer.CreateLock(Path).AcquireAsync(Hang.Limit);
         await client.ConnectAsync();
         proxy.BlackHole(FrameDirection.ToClient);
 

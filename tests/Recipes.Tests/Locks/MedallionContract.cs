@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -23,7 +24,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         Assert.False(waiting.IsCompleted);
 
         await old.LeaveAsync();
-        IDistributedLockHandle held = await waiting.WaitAsync(RecipeWorld.Limit);
+        IDistributedLockHandle held = await waiting.WaitAsync(Hang.Limit);
         Assert.True(await held.ConfirmAsync());
         Assert.False(await old.EnterAsync());
 
@@ -41,7 +42,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         IDistributedReaderWriterLock ours = _one.CreateReaderWriterLock(Path, Options);
 
         Assert.True(await reader.EnterAsync());
-        IDistributedLockHandle reading = await ours.AcquireReadLockAsync(RecipeWorld.Limit);
+        IDistributedLockHandle reading = await ours.AcquireReadLockAsync(Hang.Limit);
         Assert.Null(await ours.TryAcquireWriteLockAsync());
         await reader.LeaveAsync();
         Assert.False(await writer.EnterAsync());
@@ -50,7 +51,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         Assert.True(await writer.HoldsAsync());
         await writer.LeaveAsync();
 
-        await using IDistributedWriteLockHandle writing = await ours.AcquireWriteLockAsync(RecipeWorld.Limit);
+        await using IDistributedWriteLockHandle writing = await ours.AcquireWriteLockAsync(Hang.Limit);
         Assert.False(await reader.EnterAsync());
         await Assert.ThrowsAsync<NotSupportedException>(async () => await writing.DowngradeToReadLockAsync());
         Assert.True(await writing.ConfirmAsync());

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -35,7 +36,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         IDistributedLockHandle held = await Locks(_two).CreateLock("file").AcquireAsync();
         await using IDistributedLockHandle nested = await Locks(_two).CreateLock("file/block-0000000001").AcquireAsync();
         var position = new FirstPosition();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Hang.Limit);
 
         Task<IDistributedLockHandle> waiting = Locks(_one).CreateLock("file").AcquireAsync(position, null, limit.Token).AsTask();
 
@@ -50,7 +51,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     {
         await using IDistributedLockHandle nested = await Locks(_two).CreateLock("file/block-0000000000").AcquireAsync();
 
-        await using IDistributedLockHandle held = await Locks(_one).CreateLock("file").AcquireAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle held = await Locks(_one).CreateLock("file").AcquireAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.True(await held.ConfirmAsync());
     }
@@ -98,7 +99,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
             async () => await _one.CreateDoubleBarrier("/round", 2).EnterAsync(TimeSpan.FromMilliseconds(50)));
 
         IBarrierStay alone = await _one.CreateDoubleBarrier("/round", 1).EnterAsync();
-        await alone.LeaveAsync(RecipeWorld.Limit);
+        await alone.LeaveAsync(Hang.Limit);
         Assert.Null(await _one.ExistsAsync("/round/ready"));
     }
 

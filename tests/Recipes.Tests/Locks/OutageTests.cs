@@ -27,7 +27,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         client.NoticeLoss();
 
-        await released.WaitAsync(RecipeWorld.Limit);
+        await released.WaitAsync(Hang.Limit);
         Assert.Equal(0, client.Holds);
         Assert.Single(_world.Tree.Children("/locks/outage"));
         _over.SetResult();
@@ -63,7 +63,7 @@ public sealed class OutageTests : IAsyncDisposable
             time.Advance(client.Session.Timeout);
         }
 
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
         Assert.Single(_world.Tree.Children("/kept"));
         _over.SetResult();
         await RecipeWorld.UntilAsync(
@@ -86,7 +86,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         client.NoticeLoss();
 
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
         _over.SetResult();
     }
 
@@ -97,7 +97,7 @@ public sealed class OutageTests : IAsyncDisposable
         await using IDistributedSemaphoreHandle rival = await _world.NewClient().CreateSemaphore("/locks/outage", 1).AcquireAsync();
         client.Outage = _over.Task;
 
-        Assert.Null(await client.CreateSemaphore("/locks/outage", 1).TryAcquireAsync(Short).AsTask().WaitAsync(RecipeWorld.Limit));
+        Assert.Null(await client.CreateSemaphore("/locks/outage", 1).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
         _over.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/locks/outage/locks", 0);
@@ -118,7 +118,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         time.Advance(new CoordinationOptions().OperationTimeout);
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit));
 
         await RecipeWorld.UntilAsync(() => Task.FromResult(_world.Tree.Ephemerals().Count == 0 && client.Holds == 0), "nothing is left");
     }
@@ -130,7 +130,7 @@ public sealed class OutageTests : IAsyncDisposable
         await using IDistributedLockHandle rival = await _world.NewClient().CreateLock("/locks/b").AcquireAsync();
         client.Outage = _over.Task;
 
-        Assert.Null(await client.CreateCompositeLock([(ZnodePath)"/locks/a", "/locks/b"]).TryAcquireAsync(Short).AsTask().WaitAsync(RecipeWorld.Limit));
+        Assert.Null(await client.CreateCompositeLock([(ZnodePath)"/locks/a", "/locks/b"]).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
         _over.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/locks/a", 0);
@@ -144,10 +144,10 @@ public sealed class OutageTests : IAsyncDisposable
         await using var leader = new Leader();
         leader.Attach(new LeaderLatch(context, "/leaders/outage", new LeaderLatchOptions()), NullLogger.Instance, TimeProvider.System, new());
         await leader.StartAsync(CancellationToken.None);
-        await leader.Leads.Task.WaitAsync(RecipeWorld.Limit);
+        await leader.Leads.Task.WaitAsync(Hang.Limit);
         client.Outage = _over.Task;
 
-        await leader.StoppingAsync(new(canceled: true)).WaitAsync(RecipeWorld.Limit);
+        await leader.StoppingAsync(new(canceled: true)).WaitAsync(Hang.Limit);
 
         _over.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/leaders/outage", 0);

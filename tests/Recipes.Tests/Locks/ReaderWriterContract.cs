@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -40,10 +41,10 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
         LockQueue queue = await _one.CreateReaderWriterLock(Path).InspectAsync();
         await reader.DisposeAsync();
 
-        IDistributedWriteLockHandle writing = await writer.WaitAsync(RecipeWorld.Limit);
+        IDistributedWriteLockHandle writing = await writer.WaitAsync(Hang.Limit);
         Assert.False(late.IsCompleted);
         await writing.DisposeAsync();
-        await using IDistributedLockHandle reading = await late.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle reading = await late.WaitAsync(Hang.Limit);
         Assert.Equal(
             [(LockMode.Shared, true), (LockMode.Exclusive, false), (LockMode.Shared, false)],
             queue.Contenders.Select(static c => (c.Mode, c.IsHolder)));
@@ -70,7 +71,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
         await writing.DisposeAsync();
         Assert.True(await reading.ConfirmAsync());
         await reading.DisposeAsync();
-        await using IDistributedWriteLockHandle next = await rival.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedWriteLockHandle next = await rival.WaitAsync(Hang.Limit);
         Assert.True(next.FencingToken > token);
     }
 
@@ -83,7 +84,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
 
         await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
 
-        await using IDistributedLockHandle other = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle other = await waiting.WaitAsync(Hang.Limit);
         Assert.True(await reading.ConfirmAsync());
     }
 
@@ -118,7 +119,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
         int readers = 0;
         int writers = 0;
         int together = 0;
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(RecipeWorld.Limit * 2);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
         Assert.InRange(together, 2, 8);
         await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
 

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -35,10 +36,10 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         LockQueue queue = await _one.CreateSemaphore(Path, 1).InspectAsync();
         await held.DisposeAsync();
 
-        IDistributedSemaphoreHandle next = await first.WaitAsync(RecipeWorld.Limit);
+        IDistributedSemaphoreHandle next = await first.WaitAsync(Hang.Limit);
         Assert.False(second.IsCompleted);
         await next.DisposeAsync();
-        await using IDistributedSemaphoreHandle last = await second.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedSemaphoreHandle last = await second.WaitAsync(Hang.Limit);
         Assert.Equal(
             [("holder", true), ("first", false), ("second", false)], queue.Contenders.Select(static c => (c.Identity, c.IsHolder)));
     }
@@ -55,11 +56,11 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
             _one.CreateSemaphore(Path, 1).AcquireAsync(heard, timeout: null, CancellationToken.None).AsTask();
         await heard.UntilAsync(2);
         await held.DisposeAsync();
-        IDistributedSemaphoreHandle first = await ahead.WaitAsync(RecipeWorld.Limit);
+        IDistributedSemaphoreHandle first = await ahead.WaitAsync(Hang.Limit);
         await heard.UntilAsync(1);
         await first.DisposeAsync();
 
-        await using IDistributedSemaphoreHandle second = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedSemaphoreHandle second = await waiting.WaitAsync(Hang.Limit);
         Assert.Equal([2, 1], heard.WhileWaiting);
     }
 
@@ -73,7 +74,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         await World.EndSessionAsync(_one);
 
         await RecipeWorld.UntilCancelledAsync(held.HandleLostToken);
-        await using IDistributedSemaphoreHandle next = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedSemaphoreHandle next = await waiting.WaitAsync(Hang.Limit);
         Assert.False(await held.ConfirmAsync());
         await Assert.ThrowsAsync<SessionLostException>(async () => await _one.BeginTransaction().GuardedBy(held).Create("/never").CommitAsync());
         Assert.True((await _two.BeginTransaction().GuardedBy(next).Create("/guarded").CommitAsync()).Committed);
@@ -129,7 +130,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         await World.EndSessionAsync(_two);
         await held.DisposeAsync();
 
-        await using IDistributedSemaphoreLeases both = await gathering.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedSemaphoreLeases both = await gathering.WaitAsync(Hang.Limit);
         Assert.True(await both.ConfirmAsync());
         await World.EndSessionAsync(_two);
         await RecipeWorld.UntilCancelledAsync(both.HandleLostToken);
@@ -142,7 +143,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         const int Leases = 3;
         int taken = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, 6).Select(ContendAsync)).WaitAsync(RecipeWorld.Limit * 2);
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
 
         await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 0);
 
@@ -167,7 +168,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         int inside = 0;
         bool together = false;
 
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(RecipeWorld.Limit * 2);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
 
         Assert.True(together, "No two were ever inside together.");
         await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 0);

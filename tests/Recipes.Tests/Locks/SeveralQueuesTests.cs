@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -25,10 +26,10 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
         Task refused = RefuseNextCreate(client, $"{Path}/locks");
 
         client.ExpireSession();
-        await Task.WhenAny(refused, waiting).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAny(refused, waiting).WaitAsync(Hang.Limit);
         await held.DisposeAsync();
 
-        await using IDistributedSemaphoreHandle lease = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedSemaphoreHandle lease = await waiting.WaitAsync(Hang.Limit);
         Assert.True(await lease.ConfirmAsync());
     }
 
@@ -38,7 +39,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task refused = RefuseNextCreate(client, $"{Path}/leases");
 
-        await using IDistributedSemaphoreHandle lease = await client.CreateSemaphore(Path, 1).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedSemaphoreHandle lease = await client.CreateSemaphore(Path, 1).AcquireAsync(Hang.Limit);
 
         Assert.True(refused.IsCompleted);
     }
@@ -57,7 +58,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
         client.ExpireSession();
         await held.DisposeAsync();
 
-        await using IDistributedCompositeLockHandle both = await waiting.WaitAsync(RecipeWorld.Limit);
+        await using IDistributedCompositeLockHandle both = await waiting.WaitAsync(Hang.Limit);
         Assert.True(refused.IsCompleted);
         Assert.True(await both.ConfirmAsync());
     }

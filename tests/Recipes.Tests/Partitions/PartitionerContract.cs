@@ -29,10 +29,10 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
         await UntilAsync(
             static owners => owners.Length == Partitions.Length && owners.Distinct(StringComparer.Ordinal).Count() == 2, "both have some");
         await endOne.CancelAsync();
-        await one.WaitAsync(RecipeWorld.Limit);
+        await one.WaitAsync(Hang.Limit);
         await UntilAsync(static owners => owners.Count(static o => o == "two") == Partitions.Length, "two has them all");
         await endTwo.CancelAsync();
-        await two.WaitAsync(RecipeWorld.Limit);
+        await two.WaitAsync(Hang.Limit);
 
         Assert.Empty(_overlaps);
         Assert.Empty(_owners);
@@ -62,7 +62,7 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
             },
             "one has them all again");
         await end.CancelAsync();
-        await one.WaitAsync(RecipeWorld.Limit);
+        await one.WaitAsync(Hang.Limit);
         Assert.Empty(_overlaps);
     }
 
@@ -80,9 +80,9 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
             },
             end.Token);
 
-        Assert.Equal("auditor", await identity.Task.WaitAsync(RecipeWorld.Limit));
+        Assert.Equal("auditor", await identity.Task.WaitAsync(Hang.Limit));
         await end.CancelAsync();
-        await running.WaitAsync(RecipeWorld.Limit);
+        await running.WaitAsync(Hang.Limit);
     }
 
     private Task RunAsync(ICoordinationClient client, string name, CancellationToken end) =>
@@ -128,7 +128,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
             },
             "the work has started again");
         await end.CancelAsync();
-        await running.WaitAsync(RecipeWorld.Limit);
+        await running.WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
                     await end.CancelAsync();
                 await Task.Delay(Timeout.Infinite, token);
             },
-            end.Token).WaitAsync(RecipeWorld.Limit);
+            end.Token).WaitAsync(Hang.Limit);
 
         Assert.DoesNotContain(log.ReceivedCalls(), static call => call.GetMethodInfo().Name == nameof(ILogger.Log));
     }

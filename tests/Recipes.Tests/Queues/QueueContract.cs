@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -19,7 +20,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
             await queue.PutAsync(Encoding.UTF8.GetBytes($"{i}"));
         Assert.Equal(items, await queue.CountAsync());
 
-        using var limit = new CancellationTokenSource(RecipeWorld.Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         using var done = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
         int left = items;
         List<int>[] taken = await Task.WhenAll(new[] { _one, _two, _two }.Select(client => Task.Run(async () =>
@@ -67,7 +68,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
         await World.EndSessionAsync(_one);
         await RecipeWorld.UntilCancelledAsync(first.HandleLostToken);
 
-        Assert.True(await waiting.WaitAsync(RecipeWorld.Limit));
+        Assert.True(await waiting.WaitAsync(Hang.Limit));
         Assert.False(await first.CompleteAsync());
         Assert.Equal(first.Path, theirs.Current.Path);
         Assert.True(await theirs.Current.CompleteAsync());
@@ -146,7 +147,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
 
         await ((IAsyncDisposable)_one).DisposeAsync();
 
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Hang.Limit));
     }
 }
 

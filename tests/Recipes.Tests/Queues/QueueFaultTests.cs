@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -34,7 +35,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         AtStep(_client, step, cancel.Cancel);
 
         await using (IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync(cancel.Token).GetAsyncEnumerator())
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => items.MoveNextAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => items.MoveNextAsync().AsTask().WaitAsync(Hang.Limit));
 
         await RecipeWorld.UntilChildrenAsync(_client, Locks, 0);
         Assert.Equal(1, await _queue.CountAsync());
@@ -107,7 +108,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         if (sessionEnds)
             _client.ExpireSession();
 
-        Assert.False(await item.CompleteAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+        Assert.False(await item.CompleteAsync().AsTask().WaitAsync(Hang.Limit));
         Assert.True(await others.Current.CompleteAsync());
     }
 
@@ -118,7 +119,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         IQueueItem item = await items.NextItemAsync();
         _client.Before = static (step, path, _) => step == "delete" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
 
-        await item.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await item.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Single(await RecipeWorld.ChildrenAsync(_client, Locks));
 
@@ -147,7 +148,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         await items.NextItemAsync();
         await other.DeleteAsync($"{Locks}/{second}");
-        await seen.Task.WaitAsync(RecipeWorld.Limit);
+        await seen.Task.WaitAsync(Hang.Limit);
 
         await items.NextItemAsync();
         Assert.Equal(second, items.Current.Path.Name);

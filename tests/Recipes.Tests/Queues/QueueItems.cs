@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.Recipes.Tests;
 
 /// <summary>Items of a queue, one at a time.</summary>
@@ -8,7 +10,7 @@ internal static class QueueItems
     /// <returns>The item; it stays the stream's present one.</returns>
     public static async Task<IQueueItem> NextItemAsync(this IAsyncEnumerator<IQueueItem> items)
     {
-        Assert.True(await items.MoveNextAsync().AsTask().WaitAsync(RecipeWorld.Limit, CancellationToken.None));
+        Assert.True(await items.MoveNextAsync().AsTask().WaitAsync(Hang.Limit, CancellationToken.None));
         return items.Current;
     }
 }

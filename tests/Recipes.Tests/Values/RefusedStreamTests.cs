@@ -34,14 +34,14 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         _client.IsDenied = false;
 
         // What was known last does not keep the seed from being written over.
-        Assert.Equal(5, (await value.UpdateAsync(static old => old + 5).AsTask().WaitAsync(RecipeWorld.Limit)).Value);
+        Assert.Equal(5, (await value.UpdateAsync(static old => old + 5).AsTask().WaitAsync(Hang.Limit)).Value);
         await UntilAsync(() => Advance() && value.Current is { Value: 5, Freshness: Freshness.Live });
     }
 
     [Fact]
     public async Task A_shared_value_follows_servers_restored_from_a_backup()
     {
-        using var limit = new CancellationTokenSource(RecipeWorld.Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
         await value.SetAsync(1);
         Znode backup = _world.Tree.Find("/value")!;
@@ -60,7 +60,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     [Fact]
     public async Task A_backup_that_cannot_be_read_does_not_bring_old_knowledge_back()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
         await value.SetAsync(1);
         _world.Tree.Set("/value", "rubbish"u8.ToArray(), version: null);
@@ -87,7 +87,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
 
         _client.IsDenied = true;
         _world.Tree.Set("/member", default, version: null);
-        await node.Status.WaitForAsync(static status => status.Error is AccessDeniedException, CancellationToken.None).WaitAsync(RecipeWorld.Limit);
+        await node.Status.WaitForAsync(static status => status.Error is AccessDeniedException, CancellationToken.None).WaitAsync(Hang.Limit);
         _client.IsDenied = false;
         await UntilAsync(() => Advance() && node.Status.WaitForAsync(static s => s.State == PersistentNodeState.Present, CancellationToken.None).IsCompleted);
         _world.Tree.Delete("/member");
@@ -111,7 +111,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         Task<ServiceInstance> waiting = picker.PickAsync().AsTask();
         Register("b");
 
-        Assert.Equal("b", (await waiting.WaitAsync(RecipeWorld.Limit)).Id);
+        Assert.Equal("b", (await waiting.WaitAsync(Hang.Limit)).Id);
     }
 
     private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(() => Task.FromResult(condition()), "the change is seen");

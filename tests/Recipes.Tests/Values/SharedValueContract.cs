@@ -2,6 +2,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Text.Json.Serialization;
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -64,10 +65,10 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     {
         await using ISharedValue<string> ours = _one.CreateSharedText(Path, "seed");
         await using ISharedValue<string> theirs = _two.CreateSharedText(Path, "seed");
-        Task<Versioned<string>> seed = theirs.FirstAsync().Timeout(RecipeWorld.Limit).ToTask();
+        Task<Versioned<string>> seed = theirs.FirstAsync().Timeout(Hang.Limit).ToTask();
         Assert.Equal("seed", (await seed).Value);
 
-        Task<Versioned<string>> last = theirs.FirstAsync(static v => v.Value == "three").Timeout(RecipeWorld.Limit).ToTask();
+        Task<Versioned<string>> last = theirs.FirstAsync(static v => v.Value == "three").Timeout(Hang.Limit).ToTask();
         foreach (string value in new[] { "one", "two", "three" })
             await ours.SetAsync(value);
 
@@ -95,7 +96,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
         await UntilAsync(values, 8);
 
         await count.DisposeAsync();
-        while (await values.MoveNextAsync().AsTask().WaitAsync(RecipeWorld.Limit))
+        while (await values.MoveNextAsync().AsTask().WaitAsync(Hang.Limit))
             Assert.Equal(8, values.Current.Value);
     }
 
@@ -105,7 +106,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     {
         await _two.CreateAsync(Path, """{"Amount":-1}"""u8.ToArray(), new() { CreateParents = true });
         await using ISharedValue<Stock> stock = _one.CreateSharedValue(Path, Prices.Default.Stock, new Stock(0));
-        Task<Versioned<Stock>> good = stock.FirstAsync(static v => v.Value.Amount == 5).Timeout(RecipeWorld.Limit).ToTask();
+        Task<Versioned<Stock>> good = stock.FirstAsync(static v => v.Value.Amount == 5).Timeout(Hang.Limit).ToTask();
         await Assert.ThrowsAsync<UnreadableValueException>(async () => await stock.GetAsync());
 
         await _two.SetAsync(Path, """{"Amount":5}"""u8.ToArray());
@@ -170,7 +171,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     private static async Task UntilAsync(IAsyncEnumerator<Versioned<int>> values, int wanted)
     {
         do
-            Assert.True(await values.MoveNextAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+            Assert.True(await values.MoveNextAsync().AsTask().WaitAsync(Hang.Limit));
         while (values.Current.Value != wanted);
     }
 }

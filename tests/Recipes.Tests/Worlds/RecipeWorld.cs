@@ -6,9 +6,6 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Where a contract suite runs: any number of clients of one tree whose sessions can be ended.</summary>
 public abstract class RecipeWorld : IAsyncDisposable
 {
-    /// <summary>Bounds every wait of a test; reached only by a defect.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
-
     /// <summary>Makes a connected client with a session of its own; the world disposes it.</summary>
     /// <returns>The client.</returns>
     public abstract Task<ICoordinationClient> ConnectAsync();
@@ -25,7 +22,7 @@ public abstract class RecipeWorld : IAsyncDisposable
     /// <param name="what">Says what was waited for if it never came.</param>
     /// <returns>A task.</returns>
     public static Task UntilAsync(Func<Task<bool>> condition, string what) =>
-        Eventually.HoldsAsync(condition, Limit, () => $"it never came to this: {what}.");
+        Eventually.HoldsAsync(condition, Hang.Limit, () => $"it never came to this: {what}.");
 
     /// <summary>Waits until a token is cancelled.</summary>
     /// <param name="token">The token.</param>
@@ -34,7 +31,7 @@ public abstract class RecipeWorld : IAsyncDisposable
     {
         var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration registration = token.Register(cancelled.SetResult);
-        await cancelled.Task.WaitAsync(Limit, CancellationToken.None);
+        await cancelled.Task.WaitAsync(Hang.Limit, CancellationToken.None);
     }
 
     /// <summary>The children of a path; empty if it is absent.</summary>

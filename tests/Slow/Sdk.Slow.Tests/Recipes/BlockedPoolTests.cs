@@ -32,11 +32,11 @@ public sealed class BlockedPoolTests
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, TimeProvider.System);
         leader.Attach(new LeaderLatch(context, "/leaders/pool", new LeaderLatchOptions()), NullLogger.Instance, TimeProvider.System, new());
         await leader.StartAsync(CancellationToken.None);
-        CancellationToken body = await leader.Body.Task.WaitAsync(RecipeWorld.Limit);
+        CancellationToken body = await leader.Body.Task.WaitAsync(Hang.Limit);
         using var end = new CancellationTokenSource();
         var partition = new TaskCompletionSource<CancellationToken>(TaskCreationOptions.RunContinuationsAsynchronously);
         Task partitions = client.CreatePartitioner("/partitions/pool", ["one"]).RunAsync((_, token) => BodyAsync(partition, token), end.Token);
-        CancellationToken work = await partition.Task.WaitAsync(RecipeWorld.Limit);
+        CancellationToken work = await partition.Task.WaitAsync(Hang.Limit);
         TimeSpan timeout = client.Session.Timeout;
         proxy.BlackHole();
 
@@ -49,7 +49,7 @@ public sealed class BlockedPoolTests
         Assert.True(after < timeout, $"Lost after {after}, but another client may hold the lock after {timeout}.");
         Assert.Equal(TimeSpan.Zero, hold.SafeFor);
         await end.CancelAsync();
-        await partitions.WaitAsync(RecipeWorld.Limit);
+        await partitions.WaitAsync(Hang.Limit);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Tests;
+using Coordination.Testing;
 
 namespace Coordination.Sdk.Slow.Tests;
 
@@ -98,7 +99,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 
             oldest += count;
             string last = Id(oldest + size - 1);
-            await newest.WaitForAsync(id => id == last, CancellationToken.None).WaitAsync(RecipeWorld.Limit);
+            await newest.WaitForAsync(id => id == last, CancellationToken.None).WaitAsync(Hang.Limit);
             return GC.GetTotalAllocatedBytes(precise: true) - before;
         }
     }

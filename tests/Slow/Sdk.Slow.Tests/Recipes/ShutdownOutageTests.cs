@@ -26,9 +26,9 @@ public sealed class ShutdownOutageTests(ITestOutputHelper output)
         IHost host = builder.Build();
         await host.StartAsync();
         foreach (LockingLeader leader in host.Services.GetServices<LockingLeader>())
-            await leader.Holds.Task.WaitAsync(RecipeWorld.Limit);
+            await leader.Holds.Task.WaitAsync(Hang.Limit);
         await host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status
-            .FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(RecipeWorld.Limit).ToTask();
+            .FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
         CancellationToken lost = host.Services.GetRequiredService<ICoordinationClient>().Session.Lost;
         proxy.RefusesConnections = true;
         if (isSilent)

@@ -76,7 +76,7 @@ public sealed class EveryFrameTests
         await rivals.DisposeAsync();
         try
         {
-            Acquired acquired = await acquiring.WaitAsync(RecipeWorld.Limit);
+            Acquired acquired = await acquiring.WaitAsync(Hang.Limit);
             await RecipeWorld.UntilAsync(async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(), $"{where}: held, or known to be lost");
             await acquired.Handle.DisposeAsync();
         }

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -11,7 +12,7 @@ internal sealed class BarrierScenario : Scenario
     {
         IDistributedBarrier gate = stage.Client.CreateBarrier(stage.Root / "gate");
         await gate.CloseAsync(cancellationToken);
-        _waiting = stage.Others.CreateBarrier(stage.Root / "gate").WaitAsync(RecipeWorld.Limit, CancellationToken.None).AsTask();
+        _waiting = stage.Others.CreateBarrier(stage.Root / "gate").WaitAsync(Hang.Limit, CancellationToken.None).AsTask();
         Task ours = gate.WaitAsync(cancellationToken: cancellationToken).AsTask();
         await gate.OpenAsync(cancellationToken);
         await ours;

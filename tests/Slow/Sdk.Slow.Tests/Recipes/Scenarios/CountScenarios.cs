@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -80,7 +81,7 @@ internal sealed class SharedCountScenario : CountScenario
 
     protected override async Task FollowAsync(ICoordinationClient client, ZnodePath path, long value)
     {
-        using var limit = new CancellationTokenSource(RecipeWorld.Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await using ISharedValue<int> count = client.CreateSharedCount(path);
         await foreach (Versioned<int> shown in count.WatchAsync(limit.Token))
         {

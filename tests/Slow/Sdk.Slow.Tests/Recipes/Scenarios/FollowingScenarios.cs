@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;
@@ -106,7 +107,7 @@ internal sealed class ConfigurationScenario : Scenario
         {
             Root = $"{stage.Root}/settings",
             ReloadDelay = TimeSpan.FromMilliseconds(1),
-            ConnectTimeout = RecipeWorld.Limit,
+            ConnectTimeout = Hang.Limit,
             ClientFactory = _ => stage.Client,
         };
         IConfigurationRoot settings = await OnOwnThreadAsync(() => new ConfigurationBuilder().Add(source).Build());

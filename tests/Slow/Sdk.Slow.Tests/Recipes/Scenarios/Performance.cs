@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 using Xunit.Sdk;
 
 namespace Coordination.Recipes.Tests;
@@ -22,13 +23,13 @@ internal static class Performance
             using var over = new CancellationTokenSource();
             Task others = Task.Run(() => scenario.MeanwhileAsync(stage, over.Token), CancellationToken.None);
             what = fault();
-            await PlayAsync(scenario, stage, cancellationToken).WaitAsync(RecipeWorld.Limit, CancellationToken.None);
+            await PlayAsync(scenario, stage, cancellationToken).WaitAsync(Hang.Limit, CancellationToken.None);
 
             // What was cancelled may still be on its way.
             await stage.Client.SyncAsync(stage.Root, CancellationToken.None);
             await scenario.AfterwardsAsync(stage);
             await over.CancelAsync();
-            await UntilCancelledAsync(others, over.Token).WaitAsync(RecipeWorld.Limit, CancellationToken.None);
+            await UntilCancelledAsync(others, over.Token).WaitAsync(Hang.Limit, CancellationToken.None);
             await scenario.CheckAsync(stage);
             await NobodyIsLeftAsync(stage);
             Assert.Empty(stage.Sections.Faults);

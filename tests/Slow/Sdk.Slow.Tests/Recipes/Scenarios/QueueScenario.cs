@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -56,7 +57,7 @@ internal sealed class QueueScenario : Scenario
         Assert.InRange(left, _least, _most);
 
         // Each of them can still be had.
-        using var limit = new CancellationTokenSource(RecipeWorld.Limit);
+        using var limit = new CancellationTokenSource(Hang.Limit);
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync(limit.Token).GetAsyncEnumerator(limit.Token);
         for (int i = 0; i < left; i++)
         {
