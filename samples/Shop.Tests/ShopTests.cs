@@ -2,6 +2,7 @@ using System.Net;
 using System.Reactive.Linq;
 using Coordination.Recipes;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Shop.Tests;
@@ -50,7 +51,7 @@ public sealed class ShopTests : IAsyncLifetime
         using HttpClient second = _second.CreateClient();
 
         await first.PutAsync("/vat/21", null);
-        await _second.Services.GetRequiredService<IObservable<Prices>>().FirstAsync(static p => p.Vat == 21).Timeout(ShopInstance.Limit);
+        await _second.Services.GetRequiredService<IObservable<Prices>>().FirstAsync(static p => p.Vat == 21).Timeout(Hang.Limit);
         Assert.Equal(("21", "Healthy"), (await second.GetStringAsync("/vat"), await second.GetStringAsync("/health")));
 
         await first.PutAsync("/vat/2l", null);
@@ -83,7 +84,7 @@ public sealed class ShopTests : IAsyncLifetime
         using HttpClient first = _first.CreateClient();
         using HttpClient second = _second.CreateClient();
         await _first.Services.GetRequiredService<IServiceDirectory>().Observe("shop")
-            .FirstAsync(static snapshot => snapshot.Instances.Count == 2).Timeout(ShopInstance.Limit);
+            .FirstAsync(static snapshot => snapshot.Instances.Count == 2).Timeout(Hang.Limit);
 
         string[] ports = [await first.GetStringAsync("/call"), await first.GetStringAsync("/call")];
 

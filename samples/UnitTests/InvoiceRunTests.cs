@@ -1,12 +1,16 @@
 using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using NSubstitute;
 
 namespace Samples.UnitTests;
 
 /// <summary>Shows two ways to test code that uses a lock: with fakes, and with an embedded server.</summary>
+/// <remarks>One test depends on a real session timeout, so the class runs alone.</remarks>
+[Collection(nameof(InvoiceRunTests))]
+[CollectionDefinition(nameof(InvoiceRunTests), DisableParallelization = true)]
 public sealed class InvoiceRunTests
 {
     [Fact]
@@ -62,7 +66,9 @@ public sealed class InvoiceRunTests
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using EmbeddedLink link = server.OpenLink();
-        await using ServiceProvider first = Machine(link.ConnectionString);
+
+        // A short session timeout keeps this test fast.
+        await using ServiceProvider first = Machine(link.ConnectionString, sessionTimeout: TimeSpan.FromSeconds(2));
         await using ServiceProvider second = Machine(server.ConnectionString);
 
         int? sent = await new InvoiceRun(first.GetRequiredService<IDistributedLockProvider>()).RunAsync(async lost =>
@@ -76,7 +82,7 @@ public sealed class InvoiceRunTests
         Assert.Equal(1, sent);
         link.Restore();
         IDistributedLock invoices = second.GetRequiredService<IDistributedLockProvider>().CreateLock("invoices");
-        await using IDistributedLockHandle next = await invoices.AcquireAsync(TimeSpan.FromSeconds(30));
+        await using IDistributedLockHandle next = await invoices.AcquireAsync(Hang.Limit);
     }
 
     [Fact]
@@ -93,15 +99,13 @@ public sealed class InvoiceRunTests
         await lost;
     }
 
-    private static ServiceProvider Machine(string connectionString)
+    private static ServiceProvider Machine(string connectionString, TimeSpan? sessionTimeout = null)
     {
         var services = new ServiceCollection();
         services.AddCoordination(o =>
         {
             o.ConnectionString = connectionString;
-
-            // A short timeout keeps the network failure test fast.
-            o.SessionTimeout = TimeSpan.FromSeconds(2);
+            o.SessionTimeout = sessionTimeout ?? o.SessionTimeout;
         }).AddLocks("/locks");
         return services.BuildServiceProvider();
     }

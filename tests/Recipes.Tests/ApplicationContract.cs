@@ -117,7 +117,7 @@ public abstract class ApplicationContract
         const int Steps = 60;
         string server = await ServerAsync();
         await using var writer = CoordinationClient.Create(server);
-        int first = ProofScale.HasMore ? Environment.TickCount & 0xFFFFFF : 1;
+        int first = ProofScale.Of(1, 1, Environment.TickCount & 0xFFFFFF);
         await Parallel.ForEachAsync(
             Enumerable.Range(first, ProofScale.Of(8, 24, 1000)),
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce },

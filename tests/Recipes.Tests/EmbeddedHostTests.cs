@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
@@ -7,6 +6,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -14,11 +14,10 @@ namespace Coordination.Recipes.Tests;
 public sealed class EmbeddedHostTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("coordination-").FullName;
-    private readonly Warnings _warnings = new();
+    private readonly FakeLogCollector _log = new();
 
     public void Dispose()
     {
-        _warnings.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -36,7 +35,7 @@ public sealed class EmbeddedHostTests : IDisposable
         // Stopped and not yet disposed: some hosts never are.
         await host.StopAsync();
 
-        Assert.Empty(_warnings.Lines);
+        Assert.Empty(_log.Problems());
         await AssertNothingIsLeftAsync();
     }
 
@@ -100,7 +99,7 @@ public sealed class EmbeddedHostTests : IDisposable
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.Configure<HostOptions>(options => options.ServicesStopConcurrently = concurrently);
-        builder.Logging.AddProvider(_warnings);
+        builder.Logging.AddProvider(new FakeLoggerProvider(_log));
         if (serverFirst)
             builder.Services.AddEmbeddedCoordinationServer(Configure);
         builder.Services.AddCoordination()
@@ -122,28 +121,5 @@ public sealed class EmbeddedHostTests : IDisposable
     private sealed class Idle : ElectedBackgroundService
     {
         protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken) => Task.Delay(Timeout.InfiniteTimeSpan, stoppingToken);
-    }
-
-    private sealed class Warnings : ILoggerProvider, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = [];
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (IsEnabled(logLevel))
-                Lines.Enqueue(formatter(state, exception));
-        }
-
-        public void Dispose()
-        {
-        }
     }
 }

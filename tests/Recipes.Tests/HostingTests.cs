@@ -96,7 +96,9 @@ public sealed class HostingTests
 
         await host.StartAsync();
         var registration = host.Services.GetRequiredKeyedService<IServiceRegistration>("orders");
-        await Task.Delay(100, TestContext.Current.CancellationToken);
+        RegistrationStatus first = await registration.Status
+            .FirstAsync(static s => s is not { State: RegistrationState.Pending, Error: null }).Timeout(Hang.Limit).ToTask();
+        Assert.Equal((RegistrationState.Pending, "These readiness checks are unhealthy: warm."), (first.State, first.Error?.Message));
         Assert.Empty(await directory.GetInstancesAsync("orders"));
         await registration.UpdateAsync(registration.Instance! with { Port = 5001 });
         health = HealthStatus.Degraded;

@@ -3,6 +3,7 @@ using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -44,9 +45,9 @@ public sealed class ProviderHostingTests
     public async Task The_log_of_the_application_tells_that_a_latch_has_lost_its_term()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        using var log = new MemberLog();
+        var log = new FakeLogCollector();
         await using ServiceProvider services = new ServiceCollection()
-            .AddSingleton<ILoggerFactory>(log)
+            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
             .AddCoordination(server.ConnectionString).AddElections().Services
             .BuildServiceProvider();
         await using ILeaderLatch latch = services.GetRequiredService<IElectionProvider>().CreateLeaderLatch("log");
@@ -55,7 +56,7 @@ public sealed class ProviderHostingTests
         await server.ExpireSessionAsync(services.GetRequiredService<ICoordinationClient>().Session.Id);
 
         await RecipeWorld.UntilAsync(
-            () => Task.FromResult(log.ToString().Contains($"Lost ownership of {term.HolderPath}", StringComparison.Ordinal)),
+            () => Task.FromResult(log.Text().Contains($"Lost ownership of {term.HolderPath}", StringComparison.Ordinal)),
             "the log tells it");
     }
 

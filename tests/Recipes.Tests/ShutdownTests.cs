@@ -11,7 +11,7 @@ public sealed class ShutdownTests
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time);
         var locks = new DistributedLockProvider(context, new());
         IDistributedLockHandle first = await locks.CreateLock("first").AcquireAsync();
@@ -25,8 +25,7 @@ public sealed class ShutdownTests
         Assert.False(released.IsCompleted);
 
         context.Cleanups.BeginShutdown();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers > 0), "the wait is limited");
-        time.Advance(TimeSpan.FromSeconds(2));
+        await time.AdvanceToTimerAsync(TimeSpan.FromSeconds(2));
 
         await released.WaitAsync(Hang.Limit);
         await second.DisposeAsync().AsTask().WaitAsync(Hang.Limit);

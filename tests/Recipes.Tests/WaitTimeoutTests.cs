@@ -2,6 +2,7 @@ using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -9,8 +10,6 @@ namespace Coordination.Recipes.Tests;
 public sealed class WaitTimeoutTests : IAsyncDisposable
 {
     private const string Path = "/locks/a";
-
-    private static readonly TimeSpan OperationTimeout = new CoordinationOptions().OperationTimeout;
 
     private readonly FakeWorld _world = new();
     private readonly FakeTimeProvider _time = new();
@@ -89,7 +88,8 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
             ? Task.Delay(Timeout.Infinite, token)
             : Task.CompletedTask;
 
-        _time.Advance(OperationTimeout);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        _time.Advance(client.OperationTimeout - TimeSpan.FromSeconds(2));
 
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting);
     }
@@ -140,7 +140,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         client.Before = (step, _, _) =>
         {
             if (step is "create" or "children")
-                _time.Advance(OperationTimeout / 3);
+                _time.Advance(client.OperationTimeout / 3);
             return Task.CompletedTask;
         };
         var locks = new DistributedLockProvider(new(client, NullLogger.Instance, RecipeMetrics.Shared, _time), new());

@@ -91,10 +91,11 @@ public sealed class CallerTests : IAsyncLifetime
     [Fact]
     public async Task Stopping_instance_deregisters_then_drains_then_finishes_its_grpc_calls()
     {
-        ManualTimers drain = new(TimeSpan.FromSeconds(3));
+        ObservedTimeProvider time = new();
+        var drain = TimeSpan.FromSeconds(3);
         Backend a = await _fixture.StartBackendAsync("a", configure: builder =>
         {
-            builder.Services.AddSingleton<TimeProvider>(drain);
+            builder.Services.AddSingleton<TimeProvider>(time);
             AddProvider(builder);
         });
         WebApplication caller = await _fixture.StartAsync(builder =>
@@ -109,9 +110,9 @@ public sealed class CallerTests : IAsyncLifetime
 
         Task stopping = a.Application.StopAsync(Cancellation);
         await AnsweredByAsync(() => AskAsync(caller), "b");
-        await Eventually.HoldsAsync(() => drain.Armed > 0, Hang.Limit, static () => "the drain begins", Cancellation);
+        await time.WaitForTimerAsync(drain);
         Assert.Equal("a", await LateCallAsync());
-        drain.Fire();
+        time.Advance(drain);
         await AnsweredByAsync(LateCallAsync, "error");
 
         Assert.False(stopping.IsCompleted);
@@ -129,12 +130,12 @@ public sealed class CallerTests : IAsyncLifetime
     [Fact]
     public async Task Yarp_follows_changes_after_the_framework_has_disposed_idle_providers()
     {
-        ManualTimers cleanup = new(TimeSpan.FromSeconds(10));
+        ObservedTimeProvider time = new();
         DisposalCounter providers = new();
         WebApplication gateway = await _fixture.StartAsync(
             builder =>
             {
-                builder.Services.AddSingleton<TimeProvider>(cleanup).AddSingleton<IServiceEndpointProviderFactory>(providers);
+                builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<IServiceEndpointProviderFactory>(providers);
                 AddProvider(builder);
                 builder.Services.AddReverseProxy()
                     .LoadFromMemory(
@@ -149,15 +150,7 @@ public sealed class CallerTests : IAsyncLifetime
 
         Backend a = await _fixture.StartBackendAsync("a");
         await AnsweredByAsync(() => OrErrorAsync(CallAsync()), "a");
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                cleanup.Fire();
-                return providers.Live == 0;
-            },
-            Hang.Limit,
-            static () => "the framework disposes idle providers",
-            Cancellation);
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => providers.Live == 0, "the framework disposes idle providers");
 
         await _fixture.StartBackendAsync("b");
         await AnsweredByAsync(CallAsync, "a", "b");

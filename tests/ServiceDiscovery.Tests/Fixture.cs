@@ -113,7 +113,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(static (context, kestrel) => kestrel.Configure(context.Configuration.GetSection("Kestrel")));
         builder.Logging.ClearProviders();
-        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Hang.Limit * 3);
+        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Hang.Limit);
         configure(builder);
         WebApplication application = builder.Build();
         _applications.Add(application);

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
@@ -94,7 +95,7 @@ public sealed class HandlerTests
         await AnsweredByAsync(() => GetAsync(caller, "https+http://stock/name"), "a");
     }
 
-    /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so that timer never fires here.</summary>
+    /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so the clock stands still here.</summary>
     private static void AddDirectory(Fixture fixture, IServiceCollection services) =>
-        fixture.AddClient(services.AddSingleton<TimeProvider>(new ManualTimers(TimeSpan.FromSeconds(5)))).AddServiceDirectory();
+        fixture.AddClient(services.AddSingleton<TimeProvider>(new FakeTimeProvider())).AddServiceDirectory();
 }

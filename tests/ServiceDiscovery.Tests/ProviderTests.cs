@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
+using Microsoft.Extensions.Time.Testing;
 using NSubstitute;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
@@ -174,9 +175,26 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Refused_watch_is_retried_after_a_second_although_the_clock_of_the_host_stands_still()
+    {
+        ObservedTimeProvider time = new();
+        IServiceDirectory directory = Substitute.For<IServiceDirectory>();
+        directory.Observe("stock").Returns(
+            Observable.Throw<ServiceSnapshot>(new CoordinationException(ErrorCode.NoAuth, "Denied.")),
+            Observable.Return<ServiceSnapshot>(new("stock", [Plain], 0, Freshness.Live)));
+        WatchSettings settings = new("/services", Hang.Limit, new FakeTimeProvider(), NullLogger.Instance) { RetryTime = time };
+        using ServiceWatch watch = new(directory, "stock", settings);
+        Assert.Empty(watch.Read().Instances);
+
+        await time.AdvanceToTimerAsync(TimeSpan.FromSeconds(1));
+
+        await Eventually.HoldsAsync(() => watch.Read().Instances.Count == 1, Hang.Limit, static () => "the watch recovers", Cancellation);
+    }
+
+    [Fact]
     public void List_that_is_empty_right_after_an_outage_is_used_only_if_it_stays_empty()
     {
-        ManualTimers time = new(TimeSpan.FromSeconds(10));
+        FakeTimeProvider time = new();
         using BehaviorSubject<ServiceSnapshot> stock = new(new("stock", [Plain], 0, Freshness.Live));
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
         directory.Observe("stock").Returns(stock);
@@ -186,7 +204,7 @@ public sealed class ProviderTests : IAsyncLifetime
         stock.OnNext(new("stock", [], 0, Freshness.Live));
         Assert.Equal([Plain], watch.Read().Instances);
 
-        time.Fire();
+        time.Advance(TimeSpan.FromSeconds(10));
         Assert.Empty(watch.Read().Instances);
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Testing;
@@ -61,24 +60,20 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     {
         await WriteAsync("x", "0");
         var delay = TimeSpan.FromMilliseconds(250);
-        IConfigurationRoot root = await BuildAsync(s => s.ReloadDelay = delay);
+        var time = new ObservedTimeProvider();
+        IConfigurationRoot root = await BuildAsync(s => (s.ReloadDelay, s.Time) = (delay, time));
         int reloads = 0;
-        long begin = Stopwatch.GetTimestamp();
         using IDisposable registration = ChangeToken.OnChange(root.GetReloadToken, () => Interlocked.Increment(ref reloads));
 
         for (int i = 1; i <= 10; i++)
             await WriteAsync("x", $"{i}");
-        await UntilAsync(root, static r => r["x"] == "10");
+        await time.AdvanceUntilAsync(delay, () => Volatile.Read(ref reloads) > 0, "the burst is read");
+        Assert.Equal((1, "10"), (reloads, root["x"]));
+
+        // Unlike the root's Reload, the provider's Load notifies listeners only of a change.
         await WriteAsync("x", "10");
-        await WriteAsync("end", "1");
-        await UntilAsync(root, static r => r["end"] == "1");
-
-        // The values are there before it is told.
-        await UntilAsync(root, _ => Volatile.Read(ref reloads) >= 2);
-
-        // One for each delay that passed, however long the writes took on this machine; never one for each write.
-        int passed = (int)(Stopwatch.GetElapsedTime(begin) / delay);
-        Assert.InRange(reloads, 2, Math.Min(3 + passed, 11));
+        await Task.Run(root.Providers.Single().Load).WaitAsync(Hang.Limit);
+        Assert.Equal(1, reloads);
     }
 
     [Fact]
@@ -121,9 +116,9 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         IConfigurationRoot root = await BuildAsync(static s => s.Layout = ConfigurationLayout.JsonDocument);
         await _client.SetAsync(Root, System.Text.Encoding.UTF8.GetBytes(hostile));
 
-        // Long enough for the broken one to have been read; the next one is read in any case.
-        await Task.Delay(300, TestContext.Current.CancellationToken);
-        Assert.Equal("1", root["a"]);
+        var provider = (CoordinationConfigurationProvider)root.Providers.Single();
+        await RecipeWorld.UntilAsync(() => Task.FromResult(provider.IsStale || root["a"] != "1"), "the invalid document is read");
+        Assert.Equal((true, "1"), (provider.IsStale, root["a"]));
         await _client.SetAsync(Root, "{\"a\":\"2\"}"u8.ToArray());
         await RecipeWorld.UntilAsync(() => Task.FromResult(root["a"] == "2"), "the good document is read");
     }
@@ -279,7 +274,13 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     private async Task<IConfigurationRoot> BuildAsync(Action<CoordinationConfigurationSource>? configure = null)
     {
         ICoordinationClient client = await world.ConnectAsync();
-        var source = new CoordinationConfigurationSource { Root = Root, ReloadDelay = TimeSpan.FromMilliseconds(20), ClientFactory = _ => client };
+        var source = new CoordinationConfigurationSource
+        {
+            Root = Root,
+            ReloadDelay = TimeSpan.FromMilliseconds(20),
+            ConnectTimeout = Hang.Limit,
+            ClientFactory = _ => client,
+        };
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());
         _roots.Add((IDisposable)root);

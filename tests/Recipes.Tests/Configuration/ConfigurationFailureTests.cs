@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -98,11 +99,21 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     public async Task Slow_read_is_not_reported_as_an_unreachable_server()
     {
         FakeClient client = _world.NewClient();
-        client.Before = static (_, _, token) => Task.Delay(Timeout.Infinite, token);
+        var reading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        client.Before = (_, _, token) =>
+        {
+            reading.TrySetResult();
+            return Task.Delay(Timeout.Infinite, token);
+        };
+        var time = new ObservedTimeProvider();
         CoordinationConfigurationSource source = Source(client);
-        source.ConnectTimeout = TimeSpan.FromSeconds(1);
+        (source.ConnectTimeout, source.Time) = (TimeSpan.FromSeconds(1), time);
+        Task<string> failure = FailureAsync(source);
+        await reading.Task.WaitAsync(Hang.Limit);
 
-        Assert.Contains("Timed out after 1 s reading from", await FailureAsync(source), StringComparison.Ordinal);
+        await time.AdvanceToTimerAsync(source.ConnectTimeout);
+
+        Assert.Contains("Timed out after 1 s reading from", await failure.WaitAsync(Hang.Limit), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -111,13 +122,13 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
         CoordinationConfigurationSource source = Source();
         source.FallbackFile = _directory.Combine("values.json");
         await File.WriteAllTextAsync(source.FallbackFile, """{"vat":"19"}""", TestContext.Current.CancellationToken);
-        using var log = new MemberLog();
+        var log = new FakeLogCollector();
 
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());
 
         using (root as IDisposable)
-            ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(log.CreateLogger("configuration"));
-        Assert.Contains("with the last known values. The znode /config does not exist.", log.ToString(), StringComparison.Ordinal);
+            ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(log));
+        Assert.Contains("with the last known values. The znode /config does not exist.", log.Text(), StringComparison.Ordinal);
     }
 
     private static void AssertCause(string cause, string message)

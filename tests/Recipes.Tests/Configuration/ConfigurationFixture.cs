@@ -1,9 +1,8 @@
-using System.Collections.Concurrent;
 using System.Text;
 using Coordination.Client;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -16,7 +15,7 @@ public abstract class ConfigurationFixture : IAsyncLifetime
 
     protected CoordinationClient Writer { get; private set; } = null!;
 
-    protected LogLines Log { get; } = new();
+    protected FakeLogCollector Log { get; } = new();
 
     public async ValueTask InitializeAsync()
     {
@@ -67,25 +66,7 @@ public abstract class ConfigurationFixture : IAsyncLifetime
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());
         _roots.Add((IDisposable)root);
-        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(Log);
+        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(Log));
         return root;
-    }
-
-    protected sealed class LogLines : ILogger
-    {
-        private readonly ConcurrentQueue<(LogLevel Level, string Text)> _lines = new();
-
-        public string Text => string.Join('\n', _lines.Select(static line => line.Text));
-
-        public string[] Warnings => [.. _lines.Where(static line => line.Level >= LogLevel.Warning).Select(static line => line.Text)];
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            _lines.Enqueue((logLevel, $"{formatter(state, exception)} {exception}"));
     }
 }

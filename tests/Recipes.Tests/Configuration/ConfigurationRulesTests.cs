@@ -1,9 +1,11 @@
 using System.Text;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -112,17 +114,17 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
         await WriteAsync("/config/Db/Password", "old");
         await WriteAsync("/config/gone", "1");
         IConfigurationRoot root = await BuildAsync(static s => s.IsSecret = static key => key.EndsWith("Password", StringComparison.Ordinal));
-        var lines = new Lines();
+        var log = new FakeLogCollector();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddSingleton<IConfiguration>(root).AddCoordinationLiveOptions().AddLogging(logging => logging.AddProvider(lines));
+        builder.Services.AddSingleton<IConfiguration>(root).AddCoordinationLiveOptions().AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)));
         using IHost host = builder.Build();
         await host.StartAsync();
 
         await _client.BeginTransaction().Set("/config/Db/Password", "hunter2"u8.ToArray()).Create("/config/vat", "20"u8.ToArray()).Delete("/config/gone").CommitAsync();
-        await UntilAsync(() => root["vat"] == "20" && root["gone"] is null && lines.Text.Contains("changed:", StringComparison.Ordinal));
+        await UntilAsync(() => root["vat"] == "20" && root["gone"] is null && log.Text().Contains("changed:", StringComparison.Ordinal));
 
-        Assert.Contains("Db:Password = ***, gone removed, vat = 20", lines.Text, StringComparison.Ordinal);
-        Assert.DoesNotContain("hunter2", lines.Text, StringComparison.Ordinal);
+        Assert.Contains("Db:Password = ***, gone removed, vat = 20", log.Text(), StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", log.Text(), StringComparison.Ordinal);
         await host.StopAsync();
     }
 
@@ -131,16 +133,17 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     {
         await WriteAsync("/config/vat", "19");
         FakeClient refused = _world.NewClient();
-        IConfigurationRoot root = await BuildAsync(s => s.ClientFactory = _ => refused);
-        using var lines = new Lines();
-        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(lines);
+        var time = new ObservedTimeProvider();
+        IConfigurationRoot root = await BuildAsync(s => (s.ClientFactory, s.ReloadDelay, s.Time) = (_ => refused, TimeSpan.Zero, time));
+        var log = new FakeLogCollector();
+        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(log));
 
         refused.IsDenied = true;
         await WriteAsync("/config/vat", "20");
-        await UntilAsync(() => lines.Text.Contains("could not be loaded", StringComparison.Ordinal));
+        await UntilAsync(() => log.Text().Contains("could not be loaded", StringComparison.Ordinal));
         refused.IsDenied = false;
 
-        await UntilAsync(() => root["vat"] == "20");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => root["vat"] == "20", "the read is retried");
         await WriteAsync("/config/vat", "21");
         await UntilAsync(() => root["vat"] == "21");
     }
@@ -170,41 +173,16 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     private async Task<IConfigurationRoot> BuildAsync(Action<CoordinationConfigurationSource>? configure = null)
     {
         ICoordinationClient client = await _world.ConnectAsync();
-        var source = new CoordinationConfigurationSource { Root = "/config", ReloadDelay = TimeSpan.FromMilliseconds(20), ClientFactory = _ => client };
+        var source = new CoordinationConfigurationSource
+        {
+            Root = "/config",
+            ReloadDelay = TimeSpan.FromMilliseconds(20),
+            ConnectTimeout = Hang.Limit,
+            ClientFactory = _ => client,
+        };
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());
         _roots.Add((IDisposable)root);
         return root;
-    }
-
-    private sealed class Lines : ILoggerProvider, ILogger
-    {
-        private readonly StringBuilder _text = new();
-
-        public string Text
-        {
-            get
-            {
-                lock (_text)
-                    return _text.ToString();
-            }
-        }
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            lock (_text)
-                _text.AppendLine(formatter(state, exception));
-        }
-
-        public void Dispose()
-        {
-        }
     }
 }

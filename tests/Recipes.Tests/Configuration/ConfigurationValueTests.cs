@@ -64,11 +64,11 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
         IConfigurationRoot root = await BuildAsync(AsDocument);
 
         await WriteAsync("/config", document);
-        await UntilAsync(() => Log.Warnings.Length > 0 || root["vat"] != "19", "the document is read");
+        await UntilAsync(() => Log.Problems().Length > 0 || root["vat"] != "19", "the document is read");
         root.Reload();
 
         Assert.Equal("19", root["vat"]);
-        Assert.DoesNotContain("topsecret", Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.DoesNotContain("topsecret", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
 
         await BuildAsync();
 
-        Assert.Contains("/config/city is not valid UTF-8", Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains("/config/city is not valid UTF-8", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -110,7 +110,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
         root.Reload();
 
         Assert.Equal("2", root[key]);
-        Assert.Contains($"/config/{ignored} is ignored", Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains($"/config/{ignored} is ignored", Assert.Single(Log.Problems()), StringComparison.Ordinal);
         await Writer.DeleteAsync($"/config/{used}");
         await UntilAsync(() => root[key] == "1", "the other znode supplies the key");
     }
@@ -126,7 +126,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
 
         await BuildAsync(source => source.Layout = layout);
 
-        Assert.Contains("Layout", Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains("Layout", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
         IConfigurationRoot root = await BuildAsync(static s => (s.Layout, s.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
 
         Assert.Equal(["db:url=jdbc", "db=main", "folder:key=1", "folder=(null)", "proxy="], Dump(root));
-        Assert.Empty(Log.Warnings);
+        Assert.Empty(Log.Problems());
         await Writer.DeleteAsync("/config/orders/proxy");
         await UntilAsync(() => root["proxy"] == "shared", "the shared value applies again");
     }
@@ -169,9 +169,9 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
         await BuildAsync();
 
         await WriteAsync("/config/Database/Main", "Host=db;Password=secret");
-        await UntilAsync(() => Log.Text.Contains("changed: Database:Main", StringComparison.Ordinal), "the change is logged");
+        await UntilAsync(() => Log.Text().Contains("changed: Database:Main", StringComparison.Ordinal), "the change is logged");
 
-        Assert.DoesNotContain("Host=", Log.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("Host=", Log.Text(), StringComparison.Ordinal);
     }
 
     private static void AsDocument(CoordinationConfigurationSource source) => source.Layout = ConfigurationLayout.JsonDocument;

@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
@@ -130,7 +130,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         await VatAsync(host, 7);
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
         await host.StopAsync();
-        Assert.Contains("The znode /config does not exist", Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains("The znode /config does not exist", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         using (IServiceScope scope = host.Services.CreateScope())
             Assert.Equal(21, scope.ServiceProvider.GetRequiredService<IOptionsSnapshot<Prices>>().Value.Vat);
         Assert.Equal(21, host.Services.GetRequiredService<IOptionsMonitor<Prices>>().CurrentValue.Vat);
-        Assert.Contains(reason, Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.Single(Log.Problems()), StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Degraded, await HealthAsync(host));
         Assert.Equal("21", SavedVat());
 
@@ -295,17 +295,8 @@ public sealed class HostSetupTests : ConfigurationFixture
         builder.Configuration["ConnectionStrings:Coordination"] = Server.ConnectionString;
         foreach ((string key, string value) in settings)
             builder.Configuration[key] = value;
-        builder.Logging.AddProvider(new RecipesLog(Log));
+        builder.Logging.AddProvider(new FakeLoggerProvider(Log)).AddFilter(static (category, _) => category == "Coordination.Recipes");
         return builder;
-    }
-
-    private sealed class RecipesLog(ILogger log) : ILoggerProvider
-    {
-        public ILogger CreateLogger(string categoryName) => categoryName == "Coordination.Recipes" ? log : NullLogger.Instance;
-
-        public void Dispose()
-        {
-        }
     }
 
     public sealed class Prices

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -9,7 +10,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 {
     private readonly FakeWorld _world = new();
     private readonly TempDirectory _directory = new("fallback-");
-    private readonly MemberLog _log = new();
+    private readonly FakeLogCollector _log = new();
     private readonly List<IDisposable> _roots = [];
     private FakeClient _client = null!;
     private FakeClient? _latest;
@@ -28,7 +29,6 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     {
         _roots.ForEach(static root => root.Dispose());
         await _world.DisposeAsync();
-        _log.Dispose();
         _directory.Dispose();
     }
 
@@ -36,7 +36,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     public async Task A_required_source_whose_root_is_gone_keeps_its_values_and_its_file_and_says_so_once()
     {
         IConfigurationRoot root = await BuildAsync();
-        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(_log.CreateLogger("configuration"));
+        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(_log));
 
         await DeleteRootAsync();
         await ReadAgainAsync(root);
@@ -44,7 +44,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
         Assert.Equal("19", root["vat"]);
         Assert.Contains("19", await ReadFileAsync(), StringComparison.Ordinal);
-        Assert.Equal(1, _log.ToString().Split("could not be loaded").Length - 1);
+        Assert.Equal(1, _log.Text().Split("could not be loaded").Length - 1);
         await _client.CreateAsync("/config/vat", "20"u8.ToArray(), new() { CreateParents = true });
         await UntilAsync(() => root["vat"] == "20", "the new root is followed");
     }
@@ -148,6 +148,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         {
             Root = "/config",
             ReloadDelay = TimeSpan.FromMilliseconds(5),
+            ConnectTimeout = Hang.Limit,
             FallbackFile = FallbackFile,
             ClientFactory = _ => client,
         };

@@ -3,8 +3,8 @@ using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
-using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
@@ -54,15 +54,15 @@ public sealed class ObservedOptionsTests : IDisposable
     [Fact]
     public async Task What_a_subscriber_throws_is_logged()
     {
-        ILogger log = Substitute.For<ILogger>();
-        log.IsEnabled(LogLevel.Error).Returns(true);
+        var log = new FakeLogger();
         var error = new InvalidOperationException("broken");
         using IDisposable broken = _services.GetRequiredService<IOptionsMonitor<Broker>>().Observe(logger: log)
             .Subscribe(broker => _ = broker.Address is null ? 0 : throw error);
 
         Change("amqp://one");
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(log.ReceivedCalls().Any(call => call.GetArguments().Contains(error))), "it is logged");
+        await RecipeWorld.UntilAsync(() => Task.FromResult(log.Collector.Count > 0), "it is logged");
+        Assert.Equal((LogLevel.Error, error), (log.LatestRecord.Level, log.LatestRecord.Exception));
     }
 
     [Fact]

@@ -10,16 +10,15 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A registration without options asks the application's web server where it listens.</summary>
-public sealed class AutomaticUrlTests : IDisposable
+public sealed class AutomaticUrlTests
 {
-    private readonly ProblemLog _log = new();
-
-    public void Dispose() => _log.Dispose();
+    private readonly FakeLogCollector _log = new();
 
     [Theory]
     [InlineData("Development", RegistrationState.Registered)]
@@ -29,7 +28,7 @@ public sealed class AutomaticUrlTests : IDisposable
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder.Logging.AddProvider(_log).AddFilter("Microsoft", LogLevel.Error);
+        builder.Logging.AddProvider(new FakeLoggerProvider(_log)).AddFilter("Microsoft", LogLevel.Error);
         builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders");
         await using WebApplication app = builder.Build();
 
@@ -38,7 +37,7 @@ public sealed class AutomaticUrlTests : IDisposable
 
         Assert.Equal(expected, status.State);
         Assert.Equal(expected == RegistrationState.Registered ? new Uri(app.Urls.Single()) : null, status.Instance?.ToUri());
-        Assert.Equal(expected == RegistrationState.Registered, _log.Lines.IsEmpty);
+        Assert.Equal(expected == RegistrationState.Registered, _log.Problems().Length == 0);
         await app.StopAsync();
     }
 
@@ -55,7 +54,7 @@ public sealed class AutomaticUrlTests : IDisposable
         IServer web = Substitute.For<IServer>();
         web.Features.Returns(features);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Logging.AddProvider(_log);
+        builder.Logging.AddProvider(new FakeLoggerProvider(_log));
 
         // An instance without a port stops without draining.
         builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString)
@@ -67,7 +66,7 @@ public sealed class AutomaticUrlTests : IDisposable
         await app.StopAsync();
 
         Assert.Equal((RegistrationState.Registered, host, port), (status.State, status.Instance?.Address, status.Instance?.Port));
-        Assert.Empty(_log.Lines);
+        Assert.Empty(_log.Problems());
     }
 
     [Theory]

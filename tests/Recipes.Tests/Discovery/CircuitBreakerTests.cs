@@ -3,6 +3,7 @@ using System.Net;
 using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 using NSubstitute;
 
 namespace Coordination.Recipes.Tests;

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 using NSubstitute;
 
 namespace Coordination.Recipes.Tests;

@@ -2,6 +2,7 @@ using System.Reactive.Subjects;
 using System.Text;
 using Coordination.Client;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 

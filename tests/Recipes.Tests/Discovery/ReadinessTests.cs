@@ -54,15 +54,16 @@ public sealed class ReadinessTests
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         bool ready = false;
-        var time = new DrainTime();
+        var time = new ObservedTimeProvider();
+        (TimeSpan interval, TimeSpan drain) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddLogging().AddSingleton<TimeProvider>(time);
         builder.Services.AddHealthChecks()
             .AddCheck("warm", () => Volatile.Read(ref ready) ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(), ["ready"]);
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", o =>
         {
-            (o.Address, o.Port, o.DrainDelay) = ("10.1.2.3", 5000, DrainTime.Drain);
-            (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
+            (o.Address, o.Port, o.DrainDelay) = ("10.1.2.3", 5000, drain);
+            (o.ReadinessTag, o.ReadinessInterval) = ("ready", interval);
         });
         using IHost host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
@@ -71,13 +72,18 @@ public sealed class ReadinessTests
             "These readiness checks are unhealthy: warm.",
             (await status.FirstAsync(static s => s.Error is not null).ToTask()).Error!.Message);
         Volatile.Write(ref ready, true);
+        time.Advance(interval);
         await status.FirstAsync(static s => s.State == RegistrationState.Registered).ToTask();
         Volatile.Write(ref ready, false);
+        time.Advance(interval);
         await status.FirstAsync(static s => s.Error is not null).ToTask();
+        time.Advance(interval);
 
         Task stopping = host.StopAsync(TestContext.Current.CancellationToken);
 
-        await time.EndOneAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit);
+        await time.WaitForTimerAsync(drain - interval);
+        Assert.False(stopping.IsCompleted);
+        time.Advance(drain - interval);
         await stopping.WaitAsync(Hang.Limit);
     }
 

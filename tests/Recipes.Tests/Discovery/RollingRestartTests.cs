@@ -19,12 +19,13 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     private const int Instances = 5;
     private const int Callers = 8;
     private static readonly int Rounds = ProofScale.Of(1, 2, 10);
+    private static readonly TimeSpan Drain = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, int> _answers = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly List<(WebApplication Application, int Port)> _running = [];
     private readonly int[] _turns = new int[Callers];
-    private readonly DrainTime _time = new();
+    private readonly ObservedTimeProvider _time = new();
     private EmbeddedServer _server = null!;
     private ServiceProvider _caller = null!;
 
@@ -45,9 +46,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     public async ValueTask DisposeAsync()
     {
         await _caller.DisposeAsync();
-        _time.EndAll();
-        foreach ((WebApplication application, _) in _running)
-            await application.DisposeAsync();
+        Task disposed = Task.WhenAll(_running.Select(static instance => instance.Application.DisposeAsync().AsTask()));
+        await _time.AdvanceUntilAsync(Drain, () => disposed.IsCompleted, "the instances have drained");
+        await disposed;
         await _server.DisposeAsync();
     }
 
@@ -68,7 +69,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
                 (WebApplication old, int port) = _running[i];
                 Task stopping = old.StopAsync(Cancellation);
                 await ForgottenAsync(port);
-                await _time.EndOneAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
+                await _time.AdvanceToTimerAsync(Drain);
                 await stopping;
                 await old.DisposeAsync();
                 _running[i] = await StartAsync($"{round}-{i}");
@@ -155,7 +156,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         builder.Services.AddCoordination(_server.ConnectionString).AddServiceRegistration("shop", o =>
         {
             (o.Address, o.Port) = ("127.0.0.1", port);
-            o.DrainDelay = DrainTime.Drain;
+            o.DrainDelay = Drain;
         });
         WebApplication instance = builder.Build();
         instance.MapGet("/name", async () =>

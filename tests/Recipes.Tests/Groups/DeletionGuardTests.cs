@@ -22,7 +22,7 @@ public sealed class DeletionGuardTests
 #pragma warning restore CA2012
         int told = 0;
 
-        await new DeletionGuard(client, "/node", () => told++).WatchAsync(TestContext.Current.CancellationToken);
+        await new DeletionGuard(RecipeContext.Of(client), "/node", () => told++).WatchAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(tells ? 1 : 0, told);
     }

@@ -5,6 +5,7 @@ using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -135,7 +136,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     public async Task A_write_that_never_gets_a_reply_is_told_and_not_tried_without_end(string write)
     {
         FakeClient client = _world.NewClient();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using var node = new PersistentNode(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, new());
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         int tries = 0;
@@ -154,13 +155,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
         Assert.InRange(Volatile.Read(ref tries), 1, 2);
         client.Before = null;
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(setting.IsCompletedSuccessfully);
-            },
-            "the node has its data");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => setting.IsCompletedSuccessfully, "the node has its data");
     }
 
     /// <summary>Either this client refuses it, or it believes that the server takes more than it does.</summary>
@@ -221,20 +216,14 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
         var created = new TaskCompletionSource<long>();
         client.After = (step, _, _) => Task.FromResult(step == "create" && created.TrySetResult(_world.Tree.Find(Path)!.Stat.Czxid));
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using var second = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, "second"u8.ToArray(), new());
         await second.Status.FirstAsync(static status => status is not { State: PersistentNodeState.Pending, Error: null }).Timeout(Hang.Limit).ToTask();
         answered.SetResult();
         await first.Status.LastAsync().Timeout(Hang.Limit).ToTask();
         Task present = second.WaitUntilPresentAsync().AsTask();
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(present.IsCompletedSuccessfully);
-            },
-            "the second node is there");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => present.IsCompletedSuccessfully, "the second node is there");
 
         Assert.Equal(await created.Task, _world.Tree.Find(Path)?.Stat.Czxid);
     }

@@ -50,15 +50,14 @@ public sealed class TimeToLiveTests
     public async Task It_is_kept_by_a_child_twice_within_its_time()
     {
         await using var world = new FakeWorld();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using var node = new PersistentNode(
             new(world.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, Options);
         await node.WaitUntilPresentAsync();
 
         for (int signs = 0; signs < 3; signs++)
         {
-            await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers == 1), "it waits for the next sign");
-            time.Advance(TimeSpan.FromMinutes(30));
+            await time.AdvanceToTimerAsync(TimeSpan.FromMinutes(30));
             await RecipeWorld.UntilAsync(
                 () => Task.FromResult(world.Tree.Find(Path + "/touch")?.Stat.Version == signs), "it gives a sign of life");
         }

@@ -50,7 +50,7 @@ public sealed class ConfigurationSnapshotTests : ConfigurationFixture
         Assert.Equal(["Proxy=(null)", "Routes:/api=2", "Routes:home=1", "Routes=(null)"], Dump(application));
 
         await WriteAsync(ExtraKeys, "{");
-        await UntilAsync(() => Log.Text.Contains("not valid JSON", StringComparison.Ordinal), "the rejection");
+        await UntilAsync(() => Log.Text().Contains("not valid JSON", StringComparison.Ordinal), "the rejection");
         Assert.Equal("2", application["Routes:/api"]);
 
         await WriteAsync(ExtraKeys, """{"Routes:/v2": "3"}""");

@@ -18,7 +18,7 @@ public sealed class HandoverTests
     public async Task Asked_to_hand_over_a_body_ends_by_itself_and_the_successor_leads_at_once()
     {
         await using var world = new FakeWorld();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using Worker first = NewWorker(world.NewClient(), time, static o => o.GracePeriod = Grace);
         await first.StartAsync(CancellationToken.None);
         (LeaderTerm term, CancellationToken stopping) = await first.NextTermAsync();
@@ -32,7 +32,7 @@ public sealed class HandoverTests
         first.Finish();
 
         await using LeaderTerm leading = await next.WaitAsync(Hang.Limit);
-        Assert.Equal(TimeSpan.Zero, time.Elapsed);
+        Assert.Equal(time.Start, time.GetUtcNow());
         await first.StoppingAsync(CancellationToken.None);
     }
 
@@ -40,7 +40,7 @@ public sealed class HandoverTests
     public async Task A_body_that_goes_on_is_stopped_when_its_grace_is_over()
     {
         await using var world = new FakeWorld();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using Worker worker = NewWorker(world.NewClient(), time, static o =>
         {
             o.GracePeriod = Grace;
@@ -51,14 +51,11 @@ public sealed class HandoverTests
 
         time.Advance(TimeSpan.FromMinutes(59));
         Assert.False(term.EndRequestedToken.IsCancellationRequested);
-        int timers = time.PendingTimers;
         time.Advance(TimeSpan.FromMinutes(1));
         await RecipeWorld.UntilCancelledAsync(term.EndRequestedToken);
         Assert.False(stopping.IsCancellationRequested);
 
-        // The timer of the grace takes the place of the term's.
-        await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers >= timers), "the grace has begun");
-        time.Advance(Grace);
+        await time.AdvanceToTimerAsync(Grace);
         await RecipeWorld.UntilCancelledAsync(stopping);
         await worker.StoppingAsync(CancellationToken.None);
         Assert.Empty(world.Tree.Ephemerals());
@@ -91,7 +88,7 @@ public sealed class HandoverTests
     public async Task Disposed_without_being_stopped_a_service_resigns_when_its_body_has_ended()
     {
         await using var world = new FakeWorld();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using Worker worker = NewWorker(world.NewClient(), time, static o => o.GracePeriod = Grace);
         await worker.StartAsync(CancellationToken.None);
         await worker.NextTermAsync();

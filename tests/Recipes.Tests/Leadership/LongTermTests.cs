@@ -34,7 +34,7 @@ public sealed class LongTermTests
         Assert.Equal(0, client.Holds);
     }
 
-    /// <summary>A clock whose timers end within a month.</summary>
+    /// <summary>A faulty clock that rejects timers longer than a month.</summary>
     private sealed class ShortClock : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)

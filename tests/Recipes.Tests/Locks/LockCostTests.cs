@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 

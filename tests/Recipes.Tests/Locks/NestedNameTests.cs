@@ -1,13 +1,14 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A recipe named <c>a/b</c> does not affect the recipe named <c>a</c>, whatever <c>b</c> looks like.</summary>
 public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
 {
-    private readonly ProblemLog _log = new();
+    private readonly FakeLogCollector _log = new();
 
     [Theory]
     [InlineData(ContenderNaming.Curator, "block-0000000000")]
@@ -86,8 +87,8 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         foreach (string name in (string[])["orders", "orders", "mixed", "mixed"])
             await (await locks.CreateLock(name).AcquireAsync()).DisposeAsync();
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(!_log.Lines.IsEmpty), "the kazoo contender is logged");
-        Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        await RecipeWorld.UntilAsync(() => Task.FromResult(_log.Problems().Length > 0), "the kazoo contender is logged");
+        Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Problems()), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -112,7 +113,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     }
 
     private DistributedLockProvider Locks(ICoordinationClient client, ContenderNaming naming = ContenderNaming.Curator) =>
-        new(new(client, _log, RecipeMetrics.Shared, TimeProvider.System), new() { Naming = naming });
+        new(new(client, new FakeLogger(_log), RecipeMetrics.Shared, TimeProvider.System), new() { Naming = naming });
 
     private sealed class FirstPosition() : TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously), IProgress<int>
     {

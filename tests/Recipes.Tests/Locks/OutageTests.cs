@@ -41,7 +41,7 @@ public sealed class OutageTests : IAsyncDisposable
     public async Task A_persistent_node_is_waited_for_until_the_session_is_lost_and_deleted_after_that(bool ephemeral)
     {
         FakeClient client = _world.NewClient();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time);
         var node = new PersistentNode(context, "/kept/outage", default, new() { Ephemeral = ephemeral });
         await node.WaitUntilPresentAsync();
@@ -58,7 +58,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         if (!ephemeral)
         {
-            await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers > 1), "the next session is waited for");
+            await time.WaitForTimerAsync(client.Session.Timeout);
             Assert.False(disposed.IsCompleted);
             time.Advance(client.Session.Timeout);
         }
@@ -66,13 +66,7 @@ public sealed class OutageTests : IAsyncDisposable
         await disposed.WaitAsync(Hang.Limit);
         Assert.Single(_world.Tree.Children("/kept"));
         _over.SetResult();
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(_world.Tree.Children("/kept").Count == 0);
-            },
-            "the node is gone");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => _world.Tree.Children("/kept").Count == 0, "the node is gone");
     }
 
     [Fact]
@@ -111,12 +105,12 @@ public sealed class OutageTests : IAsyncDisposable
     {
         FakeClient client = _world.NewClient();
         client.Before = (step, _, token) => step == unanswered ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask;
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var locks = new DistributedLockProvider(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), new());
         Task waiting = locks.CreateSemaphore("outage", 1).TryAcquireAsync(Short).AsTask();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers > 0), "the call has started");
 
-        time.Advance(new CoordinationOptions().OperationTimeout);
+        await time.AdvanceToTimerAsync(Short);
+        time.Advance(client.OperationTimeout - Short);
 
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit));
 

@@ -3,7 +3,7 @@ using Coordination.Client;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using NSubstitute;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -110,7 +110,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     public async Task Work_that_uses_something_disposed_starts_again_like_any_that_throws()
     {
         await using var world = new FakeWorld();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var context = new RecipeContext(world.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time);
         var partitioner = new Partitioner(context, "/partitions", ["p"], new LockOptions());
         using var end = new CancellationTokenSource();
@@ -120,13 +120,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
             (_, token) => Interlocked.Increment(ref runs) == 1 ? throw new ObjectDisposedException("a stream") : Task.Delay(Timeout.Infinite, token),
             end.Token);
 
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(Volatile.Read(ref runs) == 2);
-            },
-            "the work has started again");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => Volatile.Read(ref runs) == 2, "the work has started again");
         await end.CancelAsync();
         await running.WaitAsync(Hang.Limit);
     }
@@ -136,8 +130,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
-        ILogger log = Substitute.For<ILogger>();
-        log.IsEnabled(LogLevel.Error).Returns(true);
+        var log = new FakeLogger();
         var partitioner = new Partitioner(new(client, log, RecipeMetrics.Shared, TimeProvider.System), "/partitions", ["p"], new LockOptions());
         using var end = new CancellationTokenSource();
         int runs = 0;
@@ -153,7 +146,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
             },
             end.Token).WaitAsync(Hang.Limit);
 
-        Assert.DoesNotContain(log.ReceivedCalls(), static call => call.GetMethodInfo().Name == nameof(ILogger.Log));
+        Assert.DoesNotContain(log.Collector.GetSnapshot(), static record => record.Level == LogLevel.Error);
     }
 }
 

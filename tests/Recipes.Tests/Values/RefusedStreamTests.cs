@@ -9,7 +9,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class RefusedStreamTests : IAsyncDisposable
 {
     private readonly FakeWorld _world = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly ObservedTimeProvider _time = new();
     private readonly FakeClient _client;
     private readonly RecipeContext _context;
 
@@ -104,7 +104,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
 
         _client.IsDenied = true;
         _world.Tree.Delete("/services/s/a");
-        await UntilAsync(() => _time.PendingTimers > 0);
+        await _time.WaitForTimerAsync(TimeSpan.FromSeconds(1));
         Assert.Equal("a", picker.Pick()!.Id);
         _client.IsDenied = false;
         await UntilAsync(() => Advance() && picker.Pick() is null);

@@ -5,6 +5,7 @@ using System.Reactive.Subjects;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -24,6 +25,9 @@ internal sealed class FakeClient : ICoordinationClient
         Session = NewSession();
         _changes = new(new(SessionState.Connected, Session));
     }
+
+    /// <summary>Recipes measure this on their own clock, which is the system's in most tests.</summary>
+    public TimeSpan OperationTimeout => Hang.Limit;
 
     /// <summary>Runs before a step takes effect: the step's name and the path.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? Before { get; set; }
