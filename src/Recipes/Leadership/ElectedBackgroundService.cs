@@ -168,8 +168,10 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
 
     private async Task RunTermAsync(LatchTerm term)
     {
-        using var grace = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(grace.Token);
+        // This source is not disposed, because the timer may fire while the term ends.
+        var elapsed = new CancellationTokenSource();
+        using ITimer grace = _time.CreateTimer(_ => elapsed.Cancel(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(elapsed.Token);
         using IDisposable lost = term.CancelWhenLost(ends);
         await using CancellationTokenRegistration stop = _stop.Token.UnsafeRegister(static term => ((LeaderTerm)term!).RequestEnd(), term);
         await using CancellationTokenRegistration end = term.EndRequestedToken.UnsafeRegister(_ => BeginGrace(grace), state: null);
@@ -179,7 +181,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
             if (_options.RunOncePerTerm)
             {
                 using var over = CancellationTokenSource.CreateLinkedTokenSource(ends.Token, term.EndRequestedToken);
-                await Task.Delay(Timeout.Infinite, over.Token).ConfigureAwait(Patience.Unthrowing);
+                await Task.Delay(Timeout.InfiniteTimeSpan, _time, over.Token).ConfigureAwait(Patience.Unthrowing);
             }
         }
         catch (OperationCanceledException) when (ends.IsCancellationRequested || term.EndRequestedToken.IsCancellationRequested)
@@ -192,9 +194,9 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
     }
 
-    private void BeginGrace(CancellationTokenSource grace)
+    private void BeginGrace(ITimer grace)
     {
         _logger!.HandoverBegan(GetType().Name, _options.GracePeriod);
-        grace.CancelAfter(_options.GracePeriod);
+        grace.Change(_options.GracePeriod, Timeout.InfiniteTimeSpan);
     }
 }
