@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit.Sdk;
 
 namespace Coordination.Recipes.Tests;
@@ -18,13 +19,16 @@ namespace Coordination.Recipes.Tests;
 /// <summary>What an application does with a connection string: hosting, data protection and streams, on any real server.</summary>
 public abstract class ApplicationContract
 {
+    /// <summary>The clock of the clients. A server that runs in real time needs their heartbeats.</summary>
+    protected virtual TimeProvider Clock => TimeProvider.System;
+
     [Fact]
     public async Task What_one_instance_protects_the_next_one_reads()
     {
         string server = await ServerAsync();
         await using ServiceProvider first = Instance(server);
         await using ServiceProvider second = Instance(server);
-        await using CoordinationClient observer = CoordinationClient.Create(server);
+        await using CoordinationClient observer = Frozen.CreateClient(server, clock: Clock);
 
         string cookie = first.GetDataProtector("cookies").Protect("ann");
         string read = second.GetDataProtector("cookies").Unprotect(cookie);
@@ -38,12 +42,12 @@ public abstract class ApplicationContract
     public async Task An_elected_service_runs_survives_its_own_exceptions_and_resigns_at_shutdown()
     {
         string server = await ServerAsync();
-        await using var observer = CoordinationClient.Create(server);
+        await using var observer = Frozen.CreateClient(server, clock: Clock);
         var runs = new Runs();
         using IHost host = HostingTests.Host(b =>
         {
             b.Services.AddSingleton(runs);
-            b.Services.AddCoordination(server)
+            b.Services.AddCoordination(server).UseTestClock(Clock)
                 .AddElectedService<FailsOnce>("/leaders/job", static o => o.RestartDelay = TimeSpan.FromMilliseconds(10));
         });
 
@@ -61,9 +65,9 @@ public abstract class ApplicationContract
     public async Task A_container_disposed_synchronously_resigns()
     {
         string server = await ServerAsync();
-        await using var observer = CoordinationClient.Create(server);
+        await using var observer = Frozen.CreateClient(server, clock: Clock);
         var services = new ServiceCollection();
-        services.AddCoordination(server).AddElectedService<Idle>("/leaders/job");
+        services.AddCoordination(server).UseTestClock(Clock).AddElectedService<Idle>("/leaders/job");
         ServiceProvider provider = services.BuildServiceProvider();
         Idle idle = provider.GetRequiredService<Idle>();
         await idle.StartAsync(CancellationToken.None);
@@ -83,7 +87,7 @@ public abstract class ApplicationContract
         List<HandoverTests.Worker> workers = [];
         for (int i = 0; i < 5; i++)
         {
-            clients.Add(CoordinationClient.Create(server, static o => o.SessionTimeout = TimeSpan.FromSeconds(40)));
+            clients.Add(Frozen.CreateClient(server, static o => o.SessionTimeout = TimeSpan.FromSeconds(40), Clock));
             workers.Add(HandoverTests.NewWorker(clients[i], TimeProvider.System, static _ => { }));
             await workers[i].StartAsync(CancellationToken.None);
             await RecipeWorld.UntilChildrenAsync(clients[0], HandoverTests.Path, i + 1);
@@ -116,14 +120,14 @@ public abstract class ApplicationContract
         const int AtOnce = 6;
         const int Steps = 60;
         string server = await ServerAsync();
-        await using var writer = CoordinationClient.Create(server);
+        await using var writer = Frozen.CreateClient(server, clock: Clock);
         int first = ProofScale.Of(1, 1, Environment.TickCount & 0xFFFFFF);
         await Parallel.ForEachAsync(
             Enumerable.Range(first, ProofScale.Of(8, 24, 1000)),
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce },
             async (seed, _) =>
             {
-                await using var history = new History(server, writer, seed);
+                await using var history = new History(server, writer, seed, Clock);
                 try
                 {
                     await history.RunAsync(Steps);
@@ -138,11 +142,11 @@ public abstract class ApplicationContract
     /// <summary>The connection string of a running server.</summary>
     protected abstract Task<string> ServerAsync();
 
-    private static ServiceProvider Instance(string server)
+    private ServiceProvider Instance(string server)
     {
         var services = new ServiceCollection();
         services.AddLogging();
-        services.AddCoordination(server).PersistDataProtectionKeys();
+        services.AddCoordination(server).UseTestClock(Clock).PersistDataProtectionKeys();
         services.AddDataProtection().SetApplicationName("shop");
         return services.BuildServiceProvider();
     }
@@ -187,7 +191,9 @@ public sealed class ApplicationOnEmbeddedServerTests : ApplicationContract, IAsy
 {
     private EmbeddedServer? _server;
 
+    protected override TimeProvider Clock { get; } = new FakeTimeProvider();
+
     public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    protected override async Task<string> ServerAsync() => (_server ??= await EmbeddedServer.StartAsync()).ConnectionString;
+    protected override async Task<string> ServerAsync() => (_server ??= await Frozen.StartServerAsync()).ConnectionString;
 }

@@ -1,4 +1,5 @@
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,10 +22,10 @@ public sealed class BareDurationTests
     [Fact]
     public async Task Host_does_not_start()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddInMemoryCollection([new("Job:GracePeriod", "10")]);
-        builder.Services.AddCoordination(server.ConnectionString)
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock()
             .AddElectedService<HandoverTests.Worker>("/job", builder.Configuration.GetSection("Job").Bind);
         using IHost host = builder.Build();
 

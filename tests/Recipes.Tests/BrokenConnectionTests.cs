@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Polly;
 
 namespace Coordination.Recipes.Tests;
 
@@ -12,10 +13,10 @@ public sealed class BrokenConnectionTests
     [Fact]
     public async Task Additions_are_made_once_or_called_unknown()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString);
-        await using var other = CoordinationClient.Create(server.ConnectionString);
+        await using var client = ReconnectingAtOnce(proxy);
+        await using var other = Frozen.CreateClient(server.ConnectionString);
         IDistributedCounter counter = client.CreateCounter("/counters/broken");
         await counter.SetAsync(0);
         var chance = new Random(4711);
@@ -44,10 +45,10 @@ public sealed class BrokenConnectionTests
     [Fact]
     public async Task A_cache_ends_in_the_servers_state_whatever_happened_in_the_gaps()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString);
-        await using var writer = CoordinationClient.Create(server.ConnectionString);
+        await using var client = ReconnectingAtOnce(proxy);
+        await using var writer = Frozen.CreateClient(server.ConnectionString);
         await writer.CreateAsync("/history");
         await using IZnodeCache cache = client.CreateCache("/history");
         await cache.GetAsync();
@@ -79,4 +80,8 @@ public sealed class BrokenConnectionTests
                 && cache.Current.Find("/history")!.Data.Span.SequenceEqual("end"u8)),
             "the cache shows what the server has");
     }
+
+    private static CoordinationClient ReconnectingAtOnce(FaultProxy proxy) => TestClient.From(
+        new CoordinationOptions { ConnectionString = proxy.ConnectionString },
+        new() { ConfigureRetry = static pipeline => pipeline.AddRetry(new() { MaxRetryAttempts = int.MaxValue, Delay = TimeSpan.FromMilliseconds(1) }) });
 }

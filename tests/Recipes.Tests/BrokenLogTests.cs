@@ -14,7 +14,7 @@ public sealed class BrokenLogTests
     [Fact]
     public async Task Leadership_comes_and_goes_though_every_line_of_the_log_throws()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using ServiceProvider one = Services(server);
         await using ServiceProvider two = Services(server);
         await LeadAsync(one);
@@ -35,7 +35,7 @@ public sealed class BrokenLogTests
     {
         var services = new ServiceCollection();
         services.AddLogging(static logging => logging.AddProvider(new BrokenLog()).SetMinimumLevel(LogLevel.Trace));
-        services.AddCoordination(server.ConnectionString).AddElectedService<Idle>("/leaders/job");
+        services.AddCoordination(server.ConnectionString).UseTestClock().AddElectedService<Idle>("/leaders/job");
         return services.BuildServiceProvider();
     }
 

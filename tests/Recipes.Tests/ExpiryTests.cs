@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -11,12 +12,12 @@ public sealed class ExpiryTests
     [Fact]
     public async Task Expiring_a_session_cancels_its_lost_token_and_frees_the_lock_every_time()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
-        await using var other = CoordinationClient.Create(server.ConnectionString);
-        for (int round = 0; round < 100; round++)
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var other = Frozen.CreateClient(server.ConnectionString);
+        for (int round = 0; round < ProofScale.Of(10, 100, 100); round++)
         {
             string path = $"/expiry/{round}";
-            await using var client = CoordinationClient.Create(server.ConnectionString);
+            await using var client = Frozen.CreateClient(server.ConnectionString);
             await using IDistributedLockHandle handle = await client.CreateLock(path).AcquireAsync(cancellationToken: Cancellation);
 
             Assert.True(await server.ExpireSessionAsync(client.Session.Id, Cancellation));

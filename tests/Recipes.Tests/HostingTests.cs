@@ -15,8 +15,8 @@ public sealed class HostingTests
     [Fact]
     public async Task A_lock_provider_is_there_without_a_line_of_its_own_and_locks_below_its_base()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using ServiceProvider services = Services(s => s.AddCoordination(server.ConnectionString).AddServiceDirectory());
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using ServiceProvider services = Services(s => s.AddCoordination(server.ConnectionString).UseTestClock().AddServiceDirectory());
         var locks = services.GetRequiredService<IDistributedLockProvider>();
 
         await using IDistributedLockHandle? handle = await locks.CreateLock("orders/../7").TryAcquireAsync(Hang.Limit);
@@ -30,11 +30,11 @@ public sealed class HostingTests
     [Fact]
     public async Task Keyed_recipes_use_the_client_of_their_key()
     {
-        await using EmbeddedServer own = await EmbeddedServer.StartAsync();
-        await using EmbeddedServer shared = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer own = await Frozen.StartServerAsync();
+        await using EmbeddedServer shared = await Frozen.StartServerAsync();
         await using ServiceProvider services = Services(s =>
         {
-            s.AddCoordination(own.ConnectionString).AddLocks("/own");
+            s.AddCoordination(own.ConnectionString).UseTestClock().AddLocks("/own");
             s.AddKeyedCoordination("shared", o => o.ConnectionString = shared.ConnectionString).AddLocks("/shared").AddServiceDirectory();
         });
 
@@ -49,14 +49,14 @@ public sealed class HostingTests
     [Fact]
     public async Task A_service_is_registered_after_the_start_and_withdrawn_before_anything_stops()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         var late = new WithdrawalProbe(directory);
         using IHost host = Host(b =>
         {
             b.Services.AddHostedService(_ => late);
-            b.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+            b.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
             {
                 o.Urls = static _ => ["http://0.0.0.0:5000"];
                 o.Address = "10.1.2.3";
@@ -77,8 +77,8 @@ public sealed class HostingTests
     [Fact]
     public async Task A_service_is_advertised_while_it_is_ready()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         HealthStatus health = HealthStatus.Unhealthy;
         using IHost host = Host(b =>
@@ -87,7 +87,7 @@ public sealed class HostingTests
             b.Services.AddHealthChecks()
                 .AddCheck("warm", () => new HealthCheckResult(health), ["ready"])
                 .AddCheck("other", static () => HealthCheckResult.Unhealthy());
-            b.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+            b.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
             {
                 (o.Address, o.Port) = ("10.1.2.3", 5000);
                 (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
@@ -119,12 +119,12 @@ public sealed class HostingTests
     [Fact]
     public async Task What_is_added_twice_runs_once_and_each_client_has_its_own()
     {
-        await using EmbeddedServer own = await EmbeddedServer.StartAsync();
-        await using EmbeddedServer shared = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer own = await Frozen.StartServerAsync();
+        await using EmbeddedServer shared = await Frozen.StartServerAsync();
         using IHost host = Host(b =>
         {
             foreach (ICoordinationBuilder client in (ICoordinationBuilder[])
-                [b.Services.AddCoordination(own.ConnectionString), b.Services.AddKeyedCoordination("shared", o => o.ConnectionString = shared.ConnectionString)])
+                [b.Services.AddCoordination(own.ConnectionString).UseTestClock(), b.Services.AddKeyedCoordination("shared", o => o.ConnectionString = shared.ConnectionString)])
             {
                 client.AddElectedService<Idle>("/leaders/job").AddElectedService<Idle>("/leaders/job");
                 client.AddServiceRegistration("orders", static o => o.Port = 1).AddServiceRegistration("orders");
@@ -136,7 +136,7 @@ public sealed class HostingTests
         Assert.Equal(2, host.Services.GetServices<IHostedService>().OfType<Idle>().Distinct().Count());
         foreach ((string prefix, EmbeddedServer server) in ((string, EmbeddedServer)[])[("", own), ("shared:", shared)])
         {
-            await using var observer = CoordinationClient.Create(server.ConnectionString);
+            await using var observer = Frozen.CreateClient(server.ConnectionString);
             await host.Services.GetRequiredKeyedService<IServiceRegistration>($"{prefix}orders").Status
                 .FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
             Assert.Single(await observer.CreateServiceDirectory().GetInstancesAsync("orders"));

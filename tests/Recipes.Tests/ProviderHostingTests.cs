@@ -13,10 +13,10 @@ public sealed class ProviderHostingTests
     [Fact]
     public async Task Each_family_has_a_provider_below_its_base_on_the_client_of_its_key()
     {
-        await using EmbeddedServer own = await EmbeddedServer.StartAsync();
-        await using EmbeddedServer shared = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer own = await Frozen.StartServerAsync();
+        await using EmbeddedServer shared = await Frozen.StartServerAsync();
         await using ServiceProvider services = new ServiceCollection()
-            .AddCoordination(own.ConnectionString)
+            .AddCoordination(own.ConnectionString).UseTestClock()
             .AddSharedValues("/v").AddBarriers("/b").AddGroups("/g").AddQueues("/q").AddJobLeases("/j").AddElections("/e").Services
             .AddKeyedCoordination("shared", o => o.ConnectionString = shared.ConnectionString).AddSharedValues("/other").Services
             .BuildServiceProvider();
@@ -33,22 +33,22 @@ public sealed class ProviderHostingTests
         await services.GetRequiredService<IQueueProvider>().CreateQueue("jobs").PutAsync("x"u8.ToArray());
         await using IJobRun? run = await services.GetRequiredService<IJobLeaseProvider>().CreateJobLease("nightly").TryBeginAsync();
 
-        await using var observer = CoordinationClient.Create(own.ConnectionString);
+        await using var observer = Frozen.CreateClient(own.ConnectionString);
         foreach (string path in new[] { "/v/a/b", "/b/gate", "/g/all/me", "/g/kept", "/q/jobs/queue-0000000000", "/j/nightly/running", term.HolderPath!.Value.Value })
             Assert.True(await observer.ExistsAsync(path) is not null, path);
         Assert.StartsWith("/e/all/_c_", term.HolderPath!.Value.Value, StringComparison.Ordinal);
-        await using var other = CoordinationClient.Create(shared.ConnectionString);
+        await using var other = Frozen.CreateClient(shared.ConnectionString);
         Assert.NotNull(await other.ExistsAsync("/other/%2E%2E"));
     }
 
     [Fact]
     public async Task The_log_of_the_application_tells_that_a_latch_has_lost_its_term()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         var log = new FakeLogCollector();
         await using ServiceProvider services = new ServiceCollection()
             .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
-            .AddCoordination(server.ConnectionString).AddElections().Services
+            .AddCoordination(server.ConnectionString).UseTestClock().AddElections().Services
             .BuildServiceProvider();
         await using ILeaderLatch latch = services.GetRequiredService<IElectionProvider>().CreateLeaderLatch("log");
         LeaderTerm term = await latch.WaitForLeadershipAsync();
@@ -63,9 +63,9 @@ public sealed class ProviderHostingTests
     [Fact]
     public async Task A_cache_lives_with_the_container_whichever_way_that_is_disposed()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         IZnodeCache cache;
-        IServiceCollection registered = new ServiceCollection().AddCoordination(server.ConnectionString).AddZnodeCache("/c").Services;
+        IServiceCollection registered = new ServiceCollection().AddCoordination(server.ConnectionString).UseTestClock().AddZnodeCache("/c").Services;
         using (ServiceProvider services = registered.BuildServiceProvider())
         {
             cache = services.GetRequiredKeyedService<IZnodeCache>("/c");

@@ -14,7 +14,7 @@ public sealed class RecipeAccessTests
     [Fact]
     public async Task Every_znode_of_a_recipe_has_the_list_chosen_for_its_path_or_the_default()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using ServiceProvider services = new ServiceCollection()
             .AddCoordination(options =>
             {

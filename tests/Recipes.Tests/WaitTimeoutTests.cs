@@ -2,7 +2,6 @@ using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -12,7 +11,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     private const string Path = "/locks/a";
 
     private readonly FakeWorld _world = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly ObservedTimeProvider _time = new();
 
     public static TheoryData<string> Recipes =>
         ["lock", "medallion", "read", "write", "semaphore", "leases", "composite", "barrier", "enter"];
@@ -98,23 +97,24 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     [MemberData(nameof(Recipes))]
     public async Task Unreachable_server_is_reported_as_an_outage(string recipe)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         proxy.RefusesConnections = true;
-        await using var client = CoordinationClient.Create(
-            proxy.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(50));
+        await using var client = Frozen.CreateClient(proxy.ConnectionString, clock: _time);
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(
-            () => TryAsync(recipe, client, TimeSpan.FromMilliseconds(10), TimeProvider.System));
+        Task waiting = TryAsync(recipe, client, TimeSpan.FromMilliseconds(10));
+        await _time.AdvanceUntilAsync(client.OperationTimeout, () => waiting.IsCompleted, "the call fails");
+
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting);
     }
 
     [Fact]
     public async Task Outage_during_a_long_wait_is_reported_at_the_timeout_and_cancellation_carries_it()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var holder = CoordinationClient.Create(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString);
+        await using var holder = Frozen.CreateClient(server.ConnectionString);
+        await using var client = TestClient.Create(proxy.ConnectionString);
         await using IDistributedLockHandle held = await holder.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
         Task timed = TryAsync("lock", client, TimeSpan.FromMinutes(1));

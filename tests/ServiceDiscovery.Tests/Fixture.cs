@@ -13,6 +13,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
@@ -31,7 +32,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
 
     // Tests stop and restart the server. Meanwhile, the system could give an ephemeral port to another test's server.
     public static async Task<Fixture> StartAsync() =>
-        new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free() }, Cancellation));
+        new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = new FakeTimeProvider() }, Cancellation));
 
     /// <summary>What the ServiceDefaults project of Aspire's templates does for HTTP clients.</summary>
     public static void AddServiceDefaults(IServiceCollection services)
@@ -73,7 +74,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     public static async Task<string> AskAsync(WebApplication caller, bool hold = false) =>
         (await caller.Services.GetRequiredService<Names.NamesClient>().AskAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
 
-    public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient);
+    public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient).UseTestClock();
 
     public void ConfigureClient(CoordinationOptions options)
     {

@@ -92,7 +92,15 @@ public sealed class HandlerTests
         Assert.Equal("configured", await GetAsync(caller, "https+http://stock/name"));
         await fixture.StartBackendAsync("a", service);
 
-        await AnsweredByAsync(() => GetAsync(caller, "https+http://stock/name"), "a");
+        // The handler lists the service names at most once a second.
+        var time = (FakeTimeProvider)caller.Services.GetRequiredService<TimeProvider>();
+        await AnsweredByAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return GetAsync(caller, "https+http://stock/name");
+            },
+            "a");
     }
 
     /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so the clock stands still here.</summary>

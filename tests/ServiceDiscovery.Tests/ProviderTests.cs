@@ -175,7 +175,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refused_watch_is_retried_after_a_second_although_the_clock_of_the_host_stands_still()
+    public async Task Refused_watch_is_retried_after_a_second_although_the_host_clock_is_frozen()
     {
         ObservedTimeProvider time = new();
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();

@@ -12,10 +12,10 @@ public sealed class ReopenedGateTests
     [Fact]
     public async Task Between_two_connections()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(40));
-        await using var keeper = CoordinationClient.Create(server.ConnectionString);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString);
+        await using var keeper = Frozen.CreateClient(server.ConnectionString);
         IDistributedBarrier gate = keeper.CreateBarrier(Path);
         await gate.CloseAsync();
         Task waiting = client.CreateBarrier(Path).WaitAsync().AsTask();

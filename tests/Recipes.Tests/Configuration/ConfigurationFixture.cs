@@ -19,8 +19,8 @@ public abstract class ConfigurationFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await Coordination.Server.EmbeddedServer.StartAsync();
-        Writer = CoordinationClient.Create(Server.ConnectionString);
+        Server = await Frozen.StartServerAsync();
+        Writer = Frozen.CreateClient(Server.ConnectionString);
     }
 
     public async ValueTask DisposeAsync()

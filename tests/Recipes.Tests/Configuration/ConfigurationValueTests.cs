@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;

@@ -18,6 +18,8 @@ namespace Coordination.Recipes.Tests;
 /// <summary><c>builder.AddCoordination().AddConfiguration(path).AddLiveOptions&lt;T&gt;(section)</c>.</summary>
 public sealed class HostSetupTests : ConfigurationFixture
 {
+    private static readonly Action<CoordinationConfigurationSource> WaitsForTheLoad = static source => source.ConnectTimeout = Hang.Limit;
+
     /// <summary>In the server's temporary directory, which is deleted with the server.</summary>
     private string Fallback => Path.Combine(Server.DataDirectory, "fallback.json");
 
@@ -29,7 +31,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         await WriteAsync("/shop/config/Prices/Vat", "21");
         HostApplicationBuilder builder = NewBuilder(
             ("ConnectionStrings:Coordination", ""), (key, $"{Server.ConnectionString}/shop"), ("Coordination:SessionTimeout", "00:00:07"));
-        builder.AddCoordination().AddConfiguration("/config").AddLiveOptions<Prices>("Prices");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad).AddLiveOptions<Prices>("Prices");
 
         using IHost host = builder.Build();
 
@@ -48,7 +50,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     public async Task Host_starts_on_an_empty_server_after_the_application_has_set_a_key()
     {
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().AddConfiguration("/config");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad);
         builder.Configuration["urls"] = "http://localhost:8080";
 
         using IHost host = builder.Build();
@@ -62,9 +64,9 @@ public sealed class HostSetupTests : ConfigurationFixture
         await WriteAsync("/common/Name", "shop");
         await WriteAsync("/config/Prices/Vat", "abc");
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination()
-            .AddConfiguration("/common", static source => source.Optional = true)
-            .AddConfiguration("/config", static source => source.Optional = true)
+        builder.AddCoordination().UseTestClock()
+            .AddConfiguration("/common", WaitsForTheLoad + (static source => source.Optional = true))
+            .AddConfiguration("/config", WaitsForTheLoad + (static source => source.Optional = true))
             .AddLiveOptions<Prices>("Prices");
 
         using IHost host = builder.Build();
@@ -118,7 +120,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     {
         await WriteAsync("/config/Prices/Vat", "21");
         HostApplicationBuilder builder = NewBuilder(("Coordination:Tls:Enabled", "true"));
-        builder.AddCoordination().AddConfiguration("/config").AddLiveOptions<Prices>("Prices");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad).AddLiveOptions<Prices>("Prices");
         builder.Services.AddEmbeddedCoordinationServer();
         using IHost host = builder.Build();
         await host.StartAsync();
@@ -139,7 +141,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         await WriteAsync("/config/a", "znode");
         await WriteAsync("/config/b", "znode");
         HostApplicationBuilder builder = NewBuilder();
-        builder.Services.AddKeyedCoordination("other", o => o.ConnectionString = Server.ConnectionString).AddConfiguration("/config");
+        builder.Services.AddKeyedCoordination("other", o => o.ConnectionString = Server.ConnectionString).AddConfiguration("/config", WaitsForTheLoad);
         builder.Configuration.AddInMemoryCollection([new("b", "later")]);
 
         using IHost host = builder.Build();
@@ -238,7 +240,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     public void Bare_numbers_are_rejected_as_durations()
     {
         HostApplicationBuilder builder = NewBuilder(("Coordination:SessionTimeout", "1"), ("Source:ReloadDelay", "5"));
-        builder.AddCoordination().AddConfiguration("/config");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad);
 
         Assert.Throws<InvalidOperationException>(
             () => NewBuilder().AddCoordination().AddConfiguration("/config", builder.Configuration.GetSection("Source").Bind));
@@ -264,7 +266,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         };
         ActivitySource.AddActivityListener(listener);
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().AddConfiguration(root);
+        builder.AddCoordination().UseTestClock().AddConfiguration(root, WaitsForTheLoad);
 
         using IHost host = builder.Build();
 
@@ -284,7 +286,9 @@ public sealed class HostSetupTests : ConfigurationFixture
     private IHost Build()
     {
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().AddConfiguration("/config", source => source.FallbackFile = Fallback).AddLiveOptions<Prices>("Prices");
+        builder.AddCoordination().UseTestClock()
+            .AddConfiguration("/config", WaitsForTheLoad + (source => source.FallbackFile = Fallback))
+            .AddLiveOptions<Prices>("Prices");
         builder.Services.AddOptions<Prices>().Validate(static prices => prices.Vat != 13, "unlucky");
         return builder.Build();
     }

@@ -25,11 +25,11 @@ public sealed class AutomaticUrlTests
     [InlineData("Production", RegistrationState.Failed)]
     public async Task Loopback_address_of_Kestrel_is_registered_only_in_development(string environment, RegistrationState expected)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Logging.AddProvider(new FakeLoggerProvider(_log)).AddFilter("Microsoft", LogLevel.Error);
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders");
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders");
         await using WebApplication app = builder.Build();
 
         await app.StartAsync();
@@ -46,7 +46,7 @@ public sealed class AutomaticUrlTests
     [InlineData("localhost", null)]
     public async Task Any_web_server_is_asked_and_one_in_memory_is_registered_without_a_port(string host, int? port, params string[] urls)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         var addresses = new ServerAddressesFeature();
         Array.ForEach(urls, addresses.Addresses.Add);
         var features = new FeatureCollection();
@@ -57,7 +57,7 @@ public sealed class AutomaticUrlTests
         builder.Logging.AddProvider(new FakeLoggerProvider(_log));
 
         // An instance without a port stops without draining.
-        builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString)
+        builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString).UseTestClock()
             .AddServiceRegistration("orders", options => options.DrainDelay = port is null ? TimeSpan.FromHours(1) : TimeSpan.Zero);
         using IHost app = builder.Build();
 

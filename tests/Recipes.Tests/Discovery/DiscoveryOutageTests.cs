@@ -20,7 +20,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await Frozen.StartServerAsync();
         _proxy = FaultProxy.Start(_server.ConnectionString);
     }
 
@@ -178,7 +178,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     private IServiceDirectory Directory(TimeSpan operationTimeout)
     {
-        _client = CoordinationClient.Create(_proxy.ConnectionString, options => options.OperationTimeout = operationTimeout);
+        _client = Frozen.CreateClient(_proxy.ConnectionString, options => options.OperationTimeout = operationTimeout, TimeProvider.System);
         return _client.CreateServiceDirectory();
     }
 
@@ -190,7 +190,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     private async Task RegisterAsync(string service)
     {
-        await using var registrar = CoordinationClient.Create(_server.ConnectionString);
+        await using var registrar = Frozen.CreateClient(_server.ConnectionString);
         byte[] data = ServiceInstanceJson.Write(new() { Name = service, Id = "one", Address = "127.0.0.1", Port = 80 });
         await registrar.CreateAsync($"/services/{service}/one", data, new() { CreateParents = true }, Cancellation);
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -15,6 +16,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
 {
     private readonly Instances _network = new();
     private readonly List<IServiceRegistration> _registrations = [];
+    private readonly ObservedTimeProvider _time = new();
     private EmbeddedServer _server = null!;
     private CoordinationClient _registrar = null!;
     private ServiceProvider _services = null!;
@@ -25,10 +27,12 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
-        _registrar = CoordinationClient.Create(_server.ConnectionString);
+        _server = await Frozen.StartServerAsync();
+        _registrar = Frozen.CreateClient(_server.ConnectionString);
         var services = new ServiceCollection();
-        services.AddCoordination(_server.ConnectionString).AddServiceDirectory();
+        services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
+        services.AddSingleton<TimeProvider>(_time).AddSingleton<IServiceDirectory>(
+            static provider => new NotedDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
         services.AddHttpClient("shop").AddCoordinationServiceDiscovery().AddCoordinationServiceDiscovery().ConfigurePrimaryHttpMessageHandler(() => _network);
         _services = services.BuildServiceProvider();
     }
@@ -52,7 +56,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         Assert.Equal("http://10.0.0.1/7", await GetAsync("http+https://orders/7"));
         Assert.Equal("http://10.0.0.1:8080/", await GetAsync("https+http://stock"));
         Assert.Equal("http://10.0.0.1:8080/", await GetAsync("http://stock"));
-        await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync("https://stock"));
+        Task unserved = GetAsync("https://stock");
+        await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
+        await Assert.ThrowsAsync<HttpRequestException>(() => unserved);
     }
 
     [Theory]
@@ -153,7 +159,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         await instance.StartAsync(Cancellation);
         await RegisterAsync("orders", "one", port: new Uri(instance.Urls.Single()).Port, address: "127.0.0.1");
         var services = new ServiceCollection();
-        services.AddCoordination(_server.ConnectionString).AddServiceDirectory();
+        services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddHttpClient("real").AddCoordinationServiceDiscovery();
         await using ServiceProvider provider = services.BuildServiceProvider();
         HttpClient http = provider.GetRequiredService<IHttpClientFactory>().CreateClient("real");
@@ -176,7 +182,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     public void Connecting_is_limited_unless_the_caller_said_how()
     {
         var services = new ServiceCollection();
-        services.AddCoordination(_server.ConnectionString).AddServiceDirectory();
+        services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddHttpClient("silent").AddCoordinationServiceDiscovery();
         services.AddHttpClient("own").AddCoordinationServiceDiscovery()
             .UseSocketsHttpHandler(static (handler, _) => handler.ConnectTimeout = TimeSpan.FromSeconds(60));
@@ -199,8 +205,13 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     [Fact]
     public async Task Without_an_instance_the_request_says_so()
     {
-        var error = await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync("https+http://nobody"));
+        Task request = GetAsync("https+http://nobody");
+        var directory = (NotedDirectory)_services.GetRequiredService<IServiceDirectory>();
+        await RecipeWorld.UntilAsync(() => Task.FromResult(directory.HasDelivered), "the empty list is known");
 
+        await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
+
+        var error = await Assert.ThrowsAsync<HttpRequestException>(() => request);
         Assert.Equal(HttpRequestError.NameResolutionError, error.HttpRequestError);
         Assert.Contains("Timed out after 5 s waiting for an instance of service 'nobody'", error.Message, StringComparison.Ordinal);
     }

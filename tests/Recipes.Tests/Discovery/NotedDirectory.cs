@@ -11,6 +11,9 @@ internal sealed class NotedDirectory(IServiceDirectory directory) : IServiceDire
     /// <summary>Whether the follower may know an instance: from before he is given a list with it until he has taken in one without it.</summary>
     public bool Lists(int port) => Has(_given, port) || Has(_taken, port);
 
+    /// <summary>Whether the subscriber has processed a list.</summary>
+    public bool HasDelivered => _taken is not null;
+
     public ValueTask<IReadOnlyList<string>> GetServicesAsync(CancellationToken cancellationToken = default) =>
         directory.GetServicesAsync(cancellationToken);
 

@@ -17,15 +17,15 @@ public sealed class ReadinessTests
     [Fact]
     public async Task A_health_check_that_cannot_be_made_counts_as_not_ready_and_ends_nothing()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         bool broken = false;
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddLogging();
         builder.Services.AddHealthChecks().Add(new(
             "warm", _ => Volatile.Read(ref broken) ? throw new InvalidOperationException("no database") : new Healthy(), failureStatus: null, ["ready"]));
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
         {
             (o.Address, o.Port) = ("10.1.2.3", 5000);
             (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
@@ -52,7 +52,7 @@ public sealed class ReadinessTests
     [Fact]
     public async Task An_instance_that_was_taken_off_the_list_a_moment_ago_still_drains_and_one_that_never_was_ready_says_why()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         bool ready = false;
         var time = new ObservedTimeProvider();
         (TimeSpan interval, TimeSpan drain) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -60,7 +60,7 @@ public sealed class ReadinessTests
         builder.Services.AddLogging().AddSingleton<TimeProvider>(time);
         builder.Services.AddHealthChecks()
             .AddCheck("warm", () => Volatile.Read(ref ready) ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(), ["ready"]);
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", o =>
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", o =>
         {
             (o.Address, o.Port, o.DrainDelay) = ("10.1.2.3", 5000, drain);
             (o.ReadinessTag, o.ReadinessInterval) = ("ready", interval);
@@ -91,8 +91,8 @@ public sealed class ReadinessTests
     [Fact]
     public async Task Whatever_ends_the_checks_the_instance_is_withdrawn_at_the_end()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         bool broken = false;
         using var log = new BrokenLog();
@@ -101,7 +101,7 @@ public sealed class ReadinessTests
         builder.Services.AddSingleton<ILoggerFactory>(log);
         builder.Services.AddHealthChecks().Add(new(
             "warm", _ => Volatile.Read(ref broken) ? throw new InvalidOperationException("no database") : new Healthy(), failureStatus: null, ["ready"]));
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
         {
             (o.Address, o.Port) = ("10.1.2.3", 5000);
             (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));

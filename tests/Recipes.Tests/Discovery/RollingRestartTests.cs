@@ -33,9 +33,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await Frozen.StartServerAsync();
         var services = new ServiceCollection();
-        services.AddCoordination(_server.ConnectionString).AddServiceDirectory();
+        services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddSingleton<IServiceDirectory>(
             static provider => new NotedDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
         services.AddHttpClient("caller").AddCoordinationServiceDiscovery()
@@ -153,7 +153,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
         builder.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = Hang.Limit);
         builder.Services.AddSingleton<TimeProvider>(_time);
-        builder.Services.AddCoordination(_server.ConnectionString).AddServiceRegistration("shop", o =>
+        builder.Services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceRegistration("shop", o =>
         {
             (o.Address, o.Port) = ("127.0.0.1", port);
             o.DrainDelay = Drain;

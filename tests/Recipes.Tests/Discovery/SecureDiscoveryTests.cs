@@ -21,10 +21,10 @@ public sealed class SecureDiscoveryTests
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("CN=localhost", NameLocalhost, TestAuthority.ServerUse);
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using WebApplication instance = await StartAsync(certificate);
         int port = new Uri(instance.Urls.Single()).Port;
-        await using CoordinationClient registrar = CoordinationClient.Create(server.ConnectionString);
+        await using CoordinationClient registrar = Frozen.CreateClient(server.ConnectionString);
         await using IServiceRegistration named = registrar.RegisterService(new() { Name = "orders", Id = "1", Address = "localhost", SslPort = port });
         await using IServiceRegistration unnamed = registrar.RegisterService(new() { Name = "stock", Id = "1", Address = "127.0.0.1", SslPort = port });
         IServiceDirectory directory = registrar.CreateServiceDirectory();

@@ -95,21 +95,25 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_node_that_is_not_ephemeral_goes_though_it_is_disposed_while_there_is_no_session()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        // The dispose waits for one session timeout in real time.
+        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(4));
+        var clock = new FakeTimeProvider();
+        await using var client = Frozen.CreateClient(proxy.ConnectionString, static o => o.SessionTimeout = Hang.Limit, clock);
         IPersistentNode node = client.KeepNode(Path, options: new() { Ephemeral = false });
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         proxy.RefusesConnections = true;
         proxy.CutAll();
-        await RecipeWorld.UntilCancelledAsync(client.Session.Lost);
+        CancellationToken lost = client.Session.Lost;
+        clock.Advance(client.Session.Timeout);
+        await RecipeWorld.UntilCancelledAsync(lost);
 
         Task disposed = node.DisposeAsync().AsTask();
         proxy.RefusesConnections = false;
         await disposed.WaitAsync(Hang.Limit);
         await client.DisposeAsync();
 
-        await using var other = CoordinationClient.Create(server.ConnectionString);
+        await using var other = Frozen.CreateClient(server.ConnectionString);
         Assert.Null(await other.ExistsAsync(Path));
     }
 
@@ -164,9 +168,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
     public async Task Data_that_no_server_takes_is_told_and_others_keep_their_connection(int limit, ErrorCode told, int connections)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, o => o.MaxRequestSize = limit);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString, o => o.MaxRequestSize = limit);
         await using IPersistentNode node = client.KeepNode(Path, new byte[2_000_000]);
 
         PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(Hang.Limit).ToTask();

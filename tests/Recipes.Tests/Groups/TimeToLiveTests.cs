@@ -5,6 +5,7 @@ using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -19,8 +20,8 @@ public sealed class TimeToLiveTests
     public async Task The_next_process_goes_on_with_the_one_that_is_there()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: true);
-        await using var one = CoordinationClient.Create(server.ConnectionString);
-        await using var two = CoordinationClient.Create(server.ConnectionString);
+        await using var one = Frozen.CreateClient(server.ConnectionString);
+        await using var two = Frozen.CreateClient(server.ConnectionString);
         IPersistentNode first = one.KeepNode(Path, "first"u8.ToArray(), Options);
         await first.WaitUntilPresentAsync();
         long czxid = (await two.ExistsAsync(Path))!.Value.Czxid;
@@ -37,11 +38,15 @@ public sealed class TimeToLiveTests
     [Fact]
     public async Task Nobody_keeping_it_the_server_deletes_it()
     {
-        await using EmbeddedServer server = await StartAsync(extendedTypes: true);
-        await using var client = CoordinationClient.Create(server.ConnectionString);
-        IPersistentNode node = client.KeepNode(Path, default, new() { TimeToLive = TimeSpan.FromMilliseconds(100) });
+        var time = new FakeTimeProvider();
+        await using EmbeddedServer server = await StartAsync(extendedTypes: true, time);
+        await using var client = Frozen.CreateClient(server.ConnectionString);
+        IPersistentNode node = client.KeepNode(Path, default, new() { TimeToLive = TimeSpan.FromSeconds(10) });
         await node.WaitUntilPresentAsync();
         await node.DisposeAsync();
+        Assert.NotNull(await client.ExistsAsync(Path));
+
+        time.Advance(TimeSpan.FromSeconds(11));
 
         await RecipeWorld.UntilAsync(async () => await client.ExistsAsync(Path) is null, "the server deletes it");
     }
@@ -87,7 +92,7 @@ public sealed class TimeToLiveTests
     public async Task A_server_without_extended_types_is_told_by_the_status()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: false);
-        await using var client = CoordinationClient.Create(server.ConnectionString);
+        await using var client = Frozen.CreateClient(server.ConnectionString);
         await using IPersistentNode node = client.KeepNode(Path, default, Options);
 
         PersistentNodeStatus status = await node.Status.FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
@@ -96,8 +101,9 @@ public sealed class TimeToLiveTests
         Assert.Throws<ArgumentOutOfRangeException>(() => client.KeepNode(Path, default, new() { TimeToLive = TimeSpan.Zero }));
     }
 
-    private static async Task<EmbeddedServer> StartAsync(bool extendedTypes) => await EmbeddedServer.StartAsync(new()
+    private static async Task<EmbeddedServer> StartAsync(bool extendedTypes, TimeProvider? time = null) => await Frozen.StartServerAsync(new()
     {
+        TimeProvider = time,
         Configure = options => (options.ExtendedTypes, options.ContainerCheckInterval) = (extendedTypes, TimeSpan.FromMilliseconds(50)),
     });
 }

@@ -15,9 +15,9 @@ public sealed class BareContenderTests
     [Fact]
     public async Task None_stays_behind_in_a_session_that_is_handed_over()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var holder = CoordinationClient.Create(server.ConnectionString);
-        await using var leaving = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var holder = Frozen.CreateClient(server.ConnectionString);
+        await using var leaving = Frozen.CreateClient(server.ConnectionString);
         await using IDistributedLockHandle held = await holder.CreateLock(Path, Options).AcquireAsync(Hang.Limit);
 
         Assert.Null(await leaving.CreateLock(Path, Options).TryAcquireAsync());

@@ -11,6 +11,8 @@ public sealed class CrowdTests
     private const int Clients = 4;
     private const int ContendersPerClient = 12;
 
+    private static readonly int Faults = ProofScale.Of(12, 30, 30);
+
     private readonly Lock _gate = new();
     private long _highest;
     private int _holds;
@@ -20,12 +22,12 @@ public sealed class CrowdTests
     public async Task A_crowd_under_faults_never_overlaps_ends_and_leaves_nothing()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: cancellation);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         List<CoordinationClient> clients = [];
         for (int i = 0; i < Clients; i++)
         {
-            clients.Add(CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(10)));
+            clients.Add(Frozen.CreateClient(proxy.ConnectionString));
             await clients[i].ConnectAsync(cancellation);
         }
 
@@ -33,11 +35,16 @@ public sealed class CrowdTests
         Task[] crowd = [.. Enumerable.Range(0, Clients * ContendersPerClient).Select(
             number => Task.Run(() => ContendAsync(clients[number % Clients], new Random(number), over.Token), cancellation))];
         var random = new Random(99);
-        for (int fault = 0; fault < 30; fault++)
+        for (int fault = 0; fault < Faults; fault++)
         {
             // First only connections break, and nothing may overlap; then an administrator ends sessions, which holders learn too late.
-            _sessionsEnd = fault >= 15;
+            _sessionsEnd = fault >= Faults / 2;
+            int holds = Volatile.Read(ref _holds);
             await Task.Delay(random.Next(50, 200), cancellation);
+
+            // Every other fault may strike during the recovery from the one before it.
+            if (fault % 2 == 0)
+                await RecipeWorld.UntilAsync(() => Task.FromResult(Volatile.Read(ref _holds) >= holds + 2), "the lock is acquired again");
             if (_sessionsEnd && random.Next(2) == 0)
                 await server.ExpireSessionAsync(clients[random.Next(Clients)].Session.Id, cancellation);
             else

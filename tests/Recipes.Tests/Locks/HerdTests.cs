@@ -20,14 +20,14 @@ public sealed class HerdTests(ITestOutputHelper output)
     [Fact]
     public async Task Each_release_wakes_exactly_one_waiter()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         proxy.Filter = Note;
         var clients = new CoordinationClient[Contenders];
         for (int i = 0; i < Contenders; i++)
         {
             // One after another, so that the number of a connection is that of its client.
-            clients[i] = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(60));
+            clients[i] = Frozen.CreateClient(proxy.ConnectionString);
             await clients[i].ConnectAsync(Cancellation);
         }
 

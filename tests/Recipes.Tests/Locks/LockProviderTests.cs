@@ -10,7 +10,7 @@ public sealed class LockProviderTests
     [Fact]
     public async Task Locks_of_every_kind_are_made_by_name_below_the_base_with_the_options_of_their_client()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         var services = new ServiceCollection();
         services.AddKeyedCoordination("audit", o => o.ConnectionString = server.ConnectionString)
             .AddLocks("/audit", static o => (o.Naming, o.Identity) = (ContenderNaming.Kazoo, "auditor"));

@@ -16,10 +16,10 @@ public sealed class LostReplyTests
     [MemberData(nameof(Cases))]
     public async Task A_lost_reply_leaves_one_contender_that_holds(int answer, ContenderNaming naming)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString);
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString);
         await client.ConnectAsync();
         _ = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
 
@@ -33,10 +33,10 @@ public sealed class LostReplyTests
     [Fact]
     public async Task Attempts_that_are_given_up_during_an_outage_share_one_search_which_finds_them_all()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(40));
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString);
         await using IDistributedLockHandle held = await observer.CreateLock(Path).AcquireAsync(Hang.Limit);
         await client.ConnectAsync();
         proxy.BlackHole(FrameDirection.ToClient);

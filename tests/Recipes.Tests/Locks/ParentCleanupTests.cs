@@ -100,7 +100,7 @@ public sealed class ParentCleanupTests
             async () =>
             {
                 string path = $"/locks/{Guid.NewGuid():N}";
-                await using (var client = CoordinationClient.Create(log.Server.ConnectionString))
+                await using (var client = Frozen.CreateClient(log.Server.ConnectionString))
                     await (await client.CreateLock(path + "/a").AcquireAsync()).DisposeAsync();
                 return await log.Other.ExistsAsync(path) is null;
             },

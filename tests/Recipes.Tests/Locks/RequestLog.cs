@@ -16,8 +16,8 @@ internal sealed class RequestLog : IAsyncDisposable
         Server = server;
         Proxy = FaultProxy.Start(server.ConnectionString);
         Proxy.Filter = Record;
-        Client = CoordinationClient.Create(Proxy.ConnectionString + chroot, static o => o.SessionTimeout = TimeSpan.FromSeconds(60));
-        Other = CoordinationClient.Create(server.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(60));
+        Client = Frozen.CreateClient(Proxy.ConnectionString + chroot);
+        Other = Frozen.CreateClient(server.ConnectionString);
     }
 
     public EmbeddedServer Server { get; }
@@ -38,7 +38,7 @@ internal sealed class RequestLog : IAsyncDisposable
 
     public static async Task<RequestLog> StartAsync(string chroot = "")
     {
-        var log = new RequestLog(await EmbeddedServer.StartAsync(), chroot);
+        var log = new RequestLog(await Frozen.StartServerAsync(), chroot);
         await log.Client.ConnectAsync();
         return log;
     }

@@ -25,14 +25,15 @@ internal sealed class History : IAsyncDisposable
     /// <param name="server">The server.</param>
     /// <param name="writer">Whose writes nothing disturbs.</param>
     /// <param name="seed">What happens.</param>
-    public History(string server, CoordinationClient writer, int seed)
+    /// <param name="clock">The clock of the observing client.</param>
+    public History(string server, CoordinationClient writer, int seed, TimeProvider clock)
     {
         _random = new(seed);
         _root = $"/history{seed}";
         _writer = writer;
         _proxy = FaultProxy.Start(server);
         _ender = new(server, _proxy);
-        _client = CoordinationClient.Create(_proxy.ConnectionString);
+        _client = Frozen.CreateClient(_proxy.ConnectionString, clock: clock);
         var slow = TimeSpan.FromMilliseconds(3);
         _witnesses =
         [

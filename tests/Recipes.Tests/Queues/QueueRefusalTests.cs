@@ -14,8 +14,8 @@ public sealed class QueueRefusalTests
     [InlineData(false, Permissions.Read)]
     public async Task What_the_server_refuses_is_no_lost_lock(bool requeue, Permissions left)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var client = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var client = Frozen.CreateClient(server.ConnectionString);
         IDistributedQueue queue = client.CreateQueue(Path);
         await queue.PutAsync("job"u8.ToArray());
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync().GetAsyncEnumerator();

@@ -11,8 +11,8 @@ internal sealed class EmbeddedWorld : RecipeWorld
 
     public override async Task<ICoordinationClient> ConnectAsync()
     {
-        _server ??= await EmbeddedServer.StartAsync();
-        var client = CoordinationClient.Create(_server.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(10));
+        _server ??= await Frozen.StartServerAsync();
+        var client = Frozen.CreateClient(_server.ConnectionString);
         _clients.Add(client);
         await client.ConnectAsync();
         return client;
