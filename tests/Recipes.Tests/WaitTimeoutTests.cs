@@ -10,10 +10,8 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 {
     private const string Path = "/locks/a";
 
-    private static readonly TimeSpan OperationTimeout = new CoordinationOptions().OperationTimeout;
-
     private readonly FakeWorld _world = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly ObservedTimeProvider _time = new();
 
     public static TheoryData<string> Recipes =>
         ["lock", "medallion", "read", "write", "semaphore", "leases", "composite", "barrier", "enter"];
@@ -52,7 +50,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.MaxValue, TimeProvider.System);
-        await Task.WhenAny(blocked, waiting).WaitAsync(RecipeWorld.Limit);
+        await Task.WhenAny(blocked, waiting).WaitAsync(Hang.Limit);
 
         await unblock();
 
@@ -67,7 +65,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.FromDays(365));
-        await blocked.WaitAsync(RecipeWorld.Limit);
+        await blocked.WaitAsync(Hang.Limit);
 
         _time.Advance(TimeSpan.FromDays(364));
         Assert.False(waiting.IsCompleted);
@@ -84,12 +82,13 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         FakeClient client = _world.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.FromSeconds(2));
-        await blocked.WaitAsync(RecipeWorld.Limit);
+        await blocked.WaitAsync(Hang.Limit);
         client.Before = static (step, _, token) => step is "create" or "children" or "exists"
             ? Task.Delay(Timeout.Infinite, token)
             : Task.CompletedTask;
 
-        _time.Advance(OperationTimeout);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        _time.Advance(client.OperationTimeout - TimeSpan.FromSeconds(2));
 
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting);
     }
@@ -98,23 +97,24 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     [MemberData(nameof(Recipes))]
     public async Task Unreachable_server_is_reported_as_an_outage(string recipe)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         proxy.RefusesConnections = true;
-        await using var client = CoordinationClient.Create(
-            proxy.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(50));
+        await using var client = Frozen.CreateClient(proxy.ConnectionString, clock: _time);
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(
-            () => TryAsync(recipe, client, TimeSpan.FromMilliseconds(10), TimeProvider.System));
+        Task waiting = TryAsync(recipe, client, TimeSpan.FromMilliseconds(10));
+        await _time.AdvanceUntilAsync(client.OperationTimeout, () => waiting.IsCompleted, "the call fails");
+
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting);
     }
 
     [Fact]
     public async Task Outage_during_a_long_wait_is_reported_at_the_timeout_and_cancellation_carries_it()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var holder = CoordinationClient.Create(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString);
+        await using var holder = Frozen.CreateClient(server.ConnectionString);
+        await using var client = TestClient.Create(proxy.ConnectionString);
         await using IDistributedLockHandle held = await holder.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
         Task timed = TryAsync("lock", client, TimeSpan.FromMinutes(1));
@@ -140,7 +140,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         client.Before = (step, _, _) =>
         {
             if (step is "create" or "children")
-                _time.Advance(OperationTimeout / 3);
+                _time.Advance(client.OperationTimeout / 3);
             return Task.CompletedTask;
         };
         var locks = new DistributedLockProvider(new(client, NullLogger.Instance, RecipeMetrics.Shared, _time), new());
@@ -219,7 +219,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time ?? _time);
         var locks = new DistributedLockProvider(
             context, new() { Naming = recipe == "medallion" ? ContenderNaming.Medallion : ContenderNaming.Curator });
-        return RunAsync().WaitAsync(RecipeWorld.Limit);
+        return RunAsync().WaitAsync(Hang.Limit);
 
         async Task<bool> RunAsync()
         {

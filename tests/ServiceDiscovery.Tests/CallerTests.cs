@@ -91,10 +91,11 @@ public sealed class CallerTests : IAsyncLifetime
     [Fact]
     public async Task Stopping_instance_deregisters_then_drains_then_finishes_its_grpc_calls()
     {
-        ManualTimers drain = new(TimeSpan.FromSeconds(3));
+        ObservedTimeProvider time = new();
+        var drain = TimeSpan.FromSeconds(3);
         Backend a = await _fixture.StartBackendAsync("a", configure: builder =>
         {
-            builder.Services.AddSingleton<TimeProvider>(drain);
+            builder.Services.AddSingleton<TimeProvider>(time);
             AddProvider(builder);
         });
         WebApplication caller = await _fixture.StartAsync(builder =>
@@ -103,21 +104,21 @@ public sealed class CallerTests : IAsyncLifetime
             builder.Services.AddGrpcClient<Names.NamesClient>(static options => options.Address = new("http://_grpc.stock")).AddServiceDiscovery();
         });
         Task<string> inFlight = AskAsync(caller, hold: true);
-        await a.Names.Held.Task.WaitAsync(Limit, Cancellation);
+        await a.Names.Held.Task.WaitAsync(Hang.Limit, Cancellation);
         await _fixture.StartBackendAsync("b");
         await AnsweredByAsync(() => AskAsync(caller), "a", "b");
 
         Task stopping = a.Application.StopAsync(Cancellation);
         await AnsweredByAsync(() => AskAsync(caller), "b");
-        await Eventually.HoldsAsync(() => drain.Armed > 0, Limit, static () => "the drain begins", Cancellation);
+        await time.WaitForTimerAsync(drain);
         Assert.Equal("a", await LateCallAsync());
-        drain.Fire();
+        time.Advance(drain);
         await AnsweredByAsync(LateCallAsync, "error");
 
         Assert.False(stopping.IsCompleted);
         a.Names.Released.SetResult();
-        Assert.Equal("a", await inFlight.WaitAsync(Limit, Cancellation));
-        await stopping.WaitAsync(Limit, Cancellation);
+        Assert.Equal("a", await inFlight.WaitAsync(Hang.Limit, Cancellation));
+        await stopping.WaitAsync(Hang.Limit, Cancellation);
 
         async Task<string> LateCallAsync()
         {
@@ -129,12 +130,12 @@ public sealed class CallerTests : IAsyncLifetime
     [Fact]
     public async Task Yarp_follows_changes_after_the_framework_has_disposed_idle_providers()
     {
-        ManualTimers cleanup = new(TimeSpan.FromSeconds(10));
+        ObservedTimeProvider time = new();
         DisposalCounter providers = new();
         WebApplication gateway = await _fixture.StartAsync(
             builder =>
             {
-                builder.Services.AddSingleton<TimeProvider>(cleanup).AddSingleton<IServiceEndpointProviderFactory>(providers);
+                builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<IServiceEndpointProviderFactory>(providers);
                 AddProvider(builder);
                 builder.Services.AddReverseProxy()
                     .LoadFromMemory(
@@ -149,15 +150,7 @@ public sealed class CallerTests : IAsyncLifetime
 
         Backend a = await _fixture.StartBackendAsync("a");
         await AnsweredByAsync(() => OrErrorAsync(CallAsync()), "a");
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                cleanup.Fire();
-                return providers.Live == 0;
-            },
-            Limit,
-            static () => "the framework disposes idle providers",
-            Cancellation);
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => providers.Live == 0, "the framework disposes idle providers");
 
         await _fixture.StartBackendAsync("b");
         await AnsweredByAsync(CallAsync, "a", "b");
@@ -188,7 +181,7 @@ public sealed class CallerTests : IAsyncLifetime
     }
 
     private void AddProvider(WebApplicationBuilder builder) =>
-        _fixture.AddClient(builder.Services).AddServiceDiscovery(static options => options.InitialLookupTimeout = Limit);
+        _fixture.AddClient(builder.Services).AddServiceDiscovery(static options => options.InitialLookupTimeout = Hang.Limit);
 
     private sealed class DisposalCounter : IServiceEndpointProviderFactory, IServiceEndpointProvider
     {

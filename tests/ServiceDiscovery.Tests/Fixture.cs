@@ -13,14 +13,13 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
 /// <summary>A server and the applications of one test, all on loopback.</summary>
 internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-
     private readonly List<WebApplication> _applications = [];
     private readonly List<IServiceRegistration> _registrations = [];
 
@@ -33,7 +32,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
 
     // Tests stop and restart the server. Meanwhile, the system could give an ephemeral port to another test's server.
     public static async Task<Fixture> StartAsync() =>
-        new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free() }, Cancellation));
+        new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = new FakeTimeProvider() }, Cancellation));
 
     /// <summary>What the ServiceDefaults project of Aspire's templates does for HTTP clients.</summary>
     public static void AddServiceDefaults(IServiceCollection services)
@@ -44,8 +43,8 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
             // Longer timeouts than the defaults keep a busy machine from failing a test.
             http.AddStandardResilienceHandler(static options =>
             {
-                options.AttemptTimeout.Timeout = options.TotalRequestTimeout.Timeout = Limit;
-                options.CircuitBreaker.SamplingDuration = Limit * 2;
+                options.AttemptTimeout.Timeout = options.TotalRequestTimeout.Timeout = Hang.Limit;
+                options.CircuitBreaker.SamplingDuration = Hang.Limit * 2;
                 (options.Retry.MaxRetryAttempts, options.Retry.Delay) = (1, TimeSpan.Zero);
             });
             http.AddServiceDiscovery();
@@ -64,7 +63,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
                     answers.Add(await call());
                 return answers.SetEquals(names);
             },
-            Limit,
+            Hang.Limit,
             () => $"expected {string.Join(", ", names)}, but {string.Join(", ", answers)} answered",
             Cancellation);
     }
@@ -75,12 +74,12 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     public static async Task<string> AskAsync(WebApplication caller, bool hold = false) =>
         (await caller.Services.GetRequiredService<Names.NamesClient>().AskAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
 
-    public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient);
+    public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient).UseTestClock();
 
     public void ConfigureClient(CoordinationOptions options)
     {
         options.ConnectionString = server.ConnectionString;
-        options.SessionTimeout = options.OperationTimeout = Limit;
+        options.SessionTimeout = options.OperationTimeout = Hang.Limit;
     }
 
     /// <summary>Starts an instance with an HTTP/1.1 port and a separate HTTP/2 port, and waits until it is registered.</summary>
@@ -115,7 +114,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(static (context, kestrel) => kestrel.Configure(context.Configuration.GetSection("Kestrel")));
         builder.Logging.ClearProviders();
-        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Limit * 3);
+        builder.Services.AddRoutingCore().Configure<HostOptions>(static options => options.ShutdownTimeout = Hang.Limit);
         configure(builder);
         WebApplication application = builder.Build();
         _applications.Add(application);
@@ -175,5 +174,5 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     }
 
     private static Task<RegistrationStatus> RegisteredAsync(IServiceRegistration registration) =>
-        registration.Status.FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Limit).ToTask();
+        registration.Status.FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 }

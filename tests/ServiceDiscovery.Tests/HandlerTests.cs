@@ -1,8 +1,10 @@
 using Coordination.Recipes;
+using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
@@ -68,7 +70,7 @@ public sealed class HandlerTests
         });
         await fixture.ClientOf(caller).ConnectAsync(Cancellation);
 
-        Assert.Equal("a", await AskAsync(caller).WaitAsync(Limit, Cancellation));
+        Assert.Equal("a", await AskAsync(caller).WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Theory]
@@ -90,10 +92,18 @@ public sealed class HandlerTests
         Assert.Equal("configured", await GetAsync(caller, "https+http://stock/name"));
         await fixture.StartBackendAsync("a", service);
 
-        await AnsweredByAsync(() => GetAsync(caller, "https+http://stock/name"), "a");
+        // The handler lists the service names at most once a second.
+        var time = (FakeTimeProvider)caller.Services.GetRequiredService<TimeProvider>();
+        await AnsweredByAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return GetAsync(caller, "https+http://stock/name");
+            },
+            "a");
     }
 
-    /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so that timer never fires here.</summary>
+    /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so the clock stands still here.</summary>
     private static void AddDirectory(Fixture fixture, IServiceCollection services) =>
-        fixture.AddClient(services.AddSingleton<TimeProvider>(new ManualTimers(TimeSpan.FromSeconds(5)))).AddServiceDirectory();
+        fixture.AddClient(services.AddSingleton<TimeProvider>(new FakeTimeProvider())).AddServiceDirectory();
 }

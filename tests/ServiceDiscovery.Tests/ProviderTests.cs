@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
+using Microsoft.Extensions.Time.Testing;
 using NSubstitute;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
@@ -123,7 +124,7 @@ public sealed class ProviderTests : IAsyncLifetime
         await _fixture.RegisterAsync(caller, Plain);
         await ResolvesAsync(caller, "http://stock", "http://plain.test:8080/");
         Task suspended = _fixture.ClientOf(caller).SessionChanges
-            .FirstAsync(static change => change.State == SessionState.Suspended).Timeout(Limit).ToTask();
+            .FirstAsync(static change => change.State == SessionState.Suspended).Timeout(Hang.Limit).ToTask();
 
         await _fixture.Server.StopAsync(Cancellation);
         await suspended;
@@ -144,7 +145,7 @@ public sealed class ProviderTests : IAsyncLifetime
         using BehaviorSubject<ServiceSnapshot> stock = new(new("stock", [], 0, Freshness.Live));
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
         directory.Observe("stock").Returns(stock);
-        using ServiceCatalog catalog = new(client, directory, new("/services", Limit, TimeProvider.System, NullLogger.Instance));
+        using ServiceCatalog catalog = new(client, directory, new("/services", Hang.Limit, TimeProvider.System, NullLogger.Instance));
 
         for (int i = 0; i < 1000; i++)
         {
@@ -155,7 +156,7 @@ public sealed class ProviderTests : IAsyncLifetime
         Assert.Single(directory.ReceivedCalls());
         Assert.True(stock.HasObservers);
         await client.DeleteAsync("/services/stock");
-        await Eventually.HoldsAsync(() => !stock.HasObservers, Limit, static () => "the watch of a deleted service ends", Cancellation);
+        await Eventually.HoldsAsync(() => !stock.HasObservers, Hang.Limit, static () => "the watch of a deleted service ends", Cancellation);
     }
 
     [Fact]
@@ -174,19 +175,36 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Refused_watch_is_retried_after_a_second_although_the_host_clock_is_frozen()
+    {
+        ObservedTimeProvider time = new();
+        IServiceDirectory directory = Substitute.For<IServiceDirectory>();
+        directory.Observe("stock").Returns(
+            Observable.Throw<ServiceSnapshot>(new CoordinationException(ErrorCode.NoAuth, "Denied.")),
+            Observable.Return<ServiceSnapshot>(new("stock", [Plain], 0, Freshness.Live)));
+        WatchSettings settings = new("/services", Hang.Limit, new FakeTimeProvider(), NullLogger.Instance) { RetryTime = time };
+        using ServiceWatch watch = new(directory, "stock", settings);
+        Assert.Empty(watch.Read().Instances);
+
+        await time.AdvanceToTimerAsync(TimeSpan.FromSeconds(1));
+
+        await Eventually.HoldsAsync(() => watch.Read().Instances.Count == 1, Hang.Limit, static () => "the watch recovers", Cancellation);
+    }
+
+    [Fact]
     public void List_that_is_empty_right_after_an_outage_is_used_only_if_it_stays_empty()
     {
-        ManualTimers time = new(TimeSpan.FromSeconds(10));
+        FakeTimeProvider time = new();
         using BehaviorSubject<ServiceSnapshot> stock = new(new("stock", [Plain], 0, Freshness.Live));
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
         directory.Observe("stock").Returns(stock);
-        using ServiceWatch watch = new(directory, "stock", new("/services", Limit, time, NullLogger.Instance));
+        using ServiceWatch watch = new(directory, "stock", new("/services", Hang.Limit, time, NullLogger.Instance));
 
         stock.OnNext(stock.Value with { Freshness = Freshness.Resynced });
         stock.OnNext(new("stock", [], 0, Freshness.Live));
         Assert.Equal([Plain], watch.Read().Instances);
 
-        time.Fire();
+        time.Advance(TimeSpan.FromSeconds(10));
         Assert.Empty(watch.Read().Instances);
     }
 
@@ -199,8 +217,8 @@ public sealed class ProviderTests : IAsyncLifetime
 
         signal.Raise();
 
-        Assert.False(await seenByCallback.Task.WaitAsync(Limit, Cancellation));
-        await Eventually.HoldsAsync(() => signal.HasChanged, Limit, static () => "the change is reported", Cancellation);
+        Assert.False(await seenByCallback.Task.WaitAsync(Hang.Limit, Cancellation));
+        await Eventually.HoldsAsync(() => signal.HasChanged, Hang.Limit, static () => "the change is reported", Cancellation);
     }
 
     [Theory]
@@ -226,7 +244,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     private static Task<ServiceEndpointSource> ResolveAsync(WebApplication caller, string address) =>
-        caller.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(address, Cancellation).AsTask().WaitAsync(Limit, Cancellation);
+        caller.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(address, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
 
     private static async Task<IEnumerable<string?>> AddressesAsync(WebApplication caller, string address) =>
         (await ResolveAsync(caller, address)).Endpoints.Select(static endpoint => endpoint.ToString());
@@ -244,14 +262,14 @@ public sealed class ProviderTests : IAsyncLifetime
             TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
             using IDisposable registration = source.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
             await Eventually.HoldsAsync(
-                () => changed.Task.IsCompleted, Limit, () => $"{address} still resolves to {string.Join(", ", actual)}", Cancellation);
+                () => changed.Task.IsCompleted, Hang.Limit, () => $"{address} still resolves to {string.Join(", ", actual)}", Cancellation);
         }
     }
 
     private Task<WebApplication> StartCallerAsync(Action<WebApplicationBuilder>? configure = null, TimeSpan? timeout = null) =>
         _fixture.StartAsync(builder =>
         {
-            _fixture.AddClient(builder.Services).AddServiceDiscovery(options => options.InitialLookupTimeout = timeout ?? Limit);
+            _fixture.AddClient(builder.Services).AddServiceDiscovery(options => options.InitialLookupTimeout = timeout ?? Hang.Limit);
             configure?.Invoke(builder);
         });
 }

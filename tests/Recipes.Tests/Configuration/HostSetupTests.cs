@@ -4,12 +4,13 @@ using System.Diagnostics;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
@@ -17,6 +18,8 @@ namespace Coordination.Recipes.Tests;
 /// <summary><c>builder.AddCoordination().AddConfiguration(path).AddLiveOptions&lt;T&gt;(section)</c>.</summary>
 public sealed class HostSetupTests : ConfigurationFixture
 {
+    private static readonly Action<CoordinationConfigurationSource> WaitsForTheLoad = static source => source.ConnectTimeout = Hang.Limit;
+
     /// <summary>In the server's temporary directory, which is deleted with the server.</summary>
     private string Fallback => Path.Combine(Server.DataDirectory, "fallback.json");
 
@@ -28,7 +31,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         await WriteAsync("/shop/config/Prices/Vat", "21");
         HostApplicationBuilder builder = NewBuilder(
             ("ConnectionStrings:Coordination", ""), (key, $"{Server.ConnectionString}/shop"), ("Coordination:SessionTimeout", "00:00:07"));
-        builder.AddCoordination().AddConfiguration("/config").AddLiveOptions<Prices>("Prices");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad).AddLiveOptions<Prices>("Prices");
 
         using IHost host = builder.Build();
 
@@ -47,7 +50,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     public async Task Host_starts_on_an_empty_server_after_the_application_has_set_a_key()
     {
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().AddConfiguration("/config");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad);
         builder.Configuration["urls"] = "http://localhost:8080";
 
         using IHost host = builder.Build();
@@ -61,9 +64,9 @@ public sealed class HostSetupTests : ConfigurationFixture
         await WriteAsync("/common/Name", "shop");
         await WriteAsync("/config/Prices/Vat", "abc");
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination()
-            .AddConfiguration("/common", static source => source.Optional = true)
-            .AddConfiguration("/config", static source => source.Optional = true)
+        builder.AddCoordination().UseTestClock()
+            .AddConfiguration("/common", WaitsForTheLoad + (static source => source.Optional = true))
+            .AddConfiguration("/config", WaitsForTheLoad + (static source => source.Optional = true))
             .AddLiveOptions<Prices>("Prices");
 
         using IHost host = builder.Build();
@@ -117,7 +120,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     {
         await WriteAsync("/config/Prices/Vat", "21");
         HostApplicationBuilder builder = NewBuilder(("Coordination:Tls:Enabled", "true"));
-        builder.AddCoordination().AddConfiguration("/config").AddLiveOptions<Prices>("Prices");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad).AddLiveOptions<Prices>("Prices");
         builder.Services.AddEmbeddedCoordinationServer();
         using IHost host = builder.Build();
         await host.StartAsync();
@@ -129,7 +132,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         await VatAsync(host, 7);
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
         await host.StopAsync();
-        Assert.Contains("The znode /config does not exist", Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains("The znode /config does not exist", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -138,7 +141,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         await WriteAsync("/config/a", "znode");
         await WriteAsync("/config/b", "znode");
         HostApplicationBuilder builder = NewBuilder();
-        builder.Services.AddKeyedCoordination("other", o => o.ConnectionString = Server.ConnectionString).AddConfiguration("/config");
+        builder.Services.AddKeyedCoordination("other", o => o.ConnectionString = Server.ConnectionString).AddConfiguration("/config", WaitsForTheLoad);
         builder.Configuration.AddInMemoryCollection([new("b", "later")]);
 
         using IHost host = builder.Build();
@@ -164,7 +167,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         using (IServiceScope scope = host.Services.CreateScope())
             Assert.Equal(21, scope.ServiceProvider.GetRequiredService<IOptionsSnapshot<Prices>>().Value.Vat);
         Assert.Equal(21, host.Services.GetRequiredService<IOptionsMonitor<Prices>>().CurrentValue.Vat);
-        Assert.Contains(reason, Assert.Single(Log.Warnings), StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.Single(Log.Problems()), StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Degraded, await HealthAsync(host));
         Assert.Equal("21", SavedVat());
 
@@ -237,7 +240,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     public void Bare_numbers_are_rejected_as_durations()
     {
         HostApplicationBuilder builder = NewBuilder(("Coordination:SessionTimeout", "1"), ("Source:ReloadDelay", "5"));
-        builder.AddCoordination().AddConfiguration("/config");
+        builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad);
 
         Assert.Throws<InvalidOperationException>(
             () => NewBuilder().AddCoordination().AddConfiguration("/config", builder.Configuration.GetSection("Source").Bind));
@@ -263,7 +266,7 @@ public sealed class HostSetupTests : ConfigurationFixture
         };
         ActivitySource.AddActivityListener(listener);
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().AddConfiguration(root);
+        builder.AddCoordination().UseTestClock().AddConfiguration(root, WaitsForTheLoad);
 
         using IHost host = builder.Build();
 
@@ -273,7 +276,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     private static Task<Prices> VatAsync(IHost host, int vat) =>
-        host.Services.GetRequiredService<IObservable<Prices>>().FirstAsync(prices => prices.Vat == vat).Timeout(RecipeWorld.Limit).ToTask();
+        host.Services.GetRequiredService<IObservable<Prices>>().FirstAsync(prices => prices.Vat == vat).Timeout(Hang.Limit).ToTask();
 
     private static async Task<HealthStatus> HealthAsync(IHost host) =>
         (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;
@@ -283,7 +286,9 @@ public sealed class HostSetupTests : ConfigurationFixture
     private IHost Build()
     {
         HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().AddConfiguration("/config", source => source.FallbackFile = Fallback).AddLiveOptions<Prices>("Prices");
+        builder.AddCoordination().UseTestClock()
+            .AddConfiguration("/config", WaitsForTheLoad + (source => source.FallbackFile = Fallback))
+            .AddLiveOptions<Prices>("Prices");
         builder.Services.AddOptions<Prices>().Validate(static prices => prices.Vat != 13, "unlucky");
         return builder.Build();
     }
@@ -294,17 +299,8 @@ public sealed class HostSetupTests : ConfigurationFixture
         builder.Configuration["ConnectionStrings:Coordination"] = Server.ConnectionString;
         foreach ((string key, string value) in settings)
             builder.Configuration[key] = value;
-        builder.Logging.AddProvider(new RecipesLog(Log));
+        builder.Logging.AddProvider(new FakeLoggerProvider(Log)).AddFilter(static (category, _) => category == "Coordination.Recipes");
         return builder;
-    }
-
-    private sealed class RecipesLog(ILogger log) : ILoggerProvider
-    {
-        public ILogger CreateLogger(string categoryName) => categoryName == "Coordination.Recipes" ? log : NullLogger.Instance;
-
-        public void Dispose()
-        {
-        }
     }
 
     public sealed class Prices

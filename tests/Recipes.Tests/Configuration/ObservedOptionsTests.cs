@@ -1,9 +1,10 @@
 using System.Threading.Channels;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
-using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
@@ -40,10 +41,10 @@ public sealed class ObservedOptionsTests : IDisposable
     {
         using var goOn = new ManualResetEventSlim();
         using IDisposable broken = Values.Subscribe(static broker => _ = broker.Address is null ? 0 : throw new InvalidOperationException("broken"));
-        using IDisposable slow = Values.Subscribe(broker => _ = broker.Address is null || goOn.Wait(RecipeWorld.Limit * 2));
+        using IDisposable slow = Values.Subscribe(broker => _ = broker.Address is null || goOn.Wait(Hang.Limit * 2));
         using IDisposable sound = Values.Subscribe(Note);
 
-        await Task.Run(() => Change("amqp://one")).WaitAsync(RecipeWorld.Limit);
+        await Task.Run(() => Change("amqp://one")).WaitAsync(Hang.Limit);
         Change("amqp://two");
 
         Assert.Equal((null, "amqp://one", "amqp://two"), (await NextAsync(), await NextAsync(), await NextAsync()));
@@ -53,15 +54,15 @@ public sealed class ObservedOptionsTests : IDisposable
     [Fact]
     public async Task What_a_subscriber_throws_is_logged()
     {
-        ILogger log = Substitute.For<ILogger>();
-        log.IsEnabled(LogLevel.Error).Returns(true);
+        var log = new FakeLogger();
         var error = new InvalidOperationException("broken");
         using IDisposable broken = _services.GetRequiredService<IOptionsMonitor<Broker>>().Observe(logger: log)
             .Subscribe(broker => _ = broker.Address is null ? 0 : throw error);
 
         Change("amqp://one");
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(log.ReceivedCalls().Any(call => call.GetArguments().Contains(error))), "it is logged");
+        await RecipeWorld.UntilAsync(() => Task.FromResult(log.Collector.Count > 0), "it is logged");
+        Assert.Equal((LogLevel.Error, error), (log.LatestRecord.Level, log.LatestRecord.Exception));
     }
 
     [Fact]
@@ -78,7 +79,7 @@ public sealed class ObservedOptionsTests : IDisposable
 
     private void Note(Broker broker) => _seen.Writer.TryWrite(broker.Address?.OriginalString);
 
-    private Task<string?> NextAsync() => _seen.Reader.ReadAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+    private Task<string?> NextAsync() => _seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
 
     private void Change(string address)
     {

@@ -1,6 +1,7 @@
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -9,27 +10,26 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A registration without options asks the application's web server where it listens.</summary>
-public sealed class AutomaticUrlTests : IDisposable
+public sealed class AutomaticUrlTests
 {
-    private readonly ProblemLog _log = new();
-
-    public void Dispose() => _log.Dispose();
+    private readonly FakeLogCollector _log = new();
 
     [Theory]
     [InlineData("Development", RegistrationState.Registered)]
     [InlineData("Production", RegistrationState.Failed)]
     public async Task Loopback_address_of_Kestrel_is_registered_only_in_development(string environment, RegistrationState expected)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder.Logging.AddProvider(_log).AddFilter("Microsoft", LogLevel.Error);
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders");
+        builder.Logging.AddProvider(new FakeLoggerProvider(_log)).AddFilter("Microsoft", LogLevel.Error);
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders");
         await using WebApplication app = builder.Build();
 
         await app.StartAsync();
@@ -37,7 +37,7 @@ public sealed class AutomaticUrlTests : IDisposable
 
         Assert.Equal(expected, status.State);
         Assert.Equal(expected == RegistrationState.Registered ? new Uri(app.Urls.Single()) : null, status.Instance?.ToUri());
-        Assert.Equal(expected == RegistrationState.Registered, _log.Lines.IsEmpty);
+        Assert.Equal(expected == RegistrationState.Registered, _log.Problems().Length == 0);
         await app.StopAsync();
     }
 
@@ -46,7 +46,7 @@ public sealed class AutomaticUrlTests : IDisposable
     [InlineData("localhost", null)]
     public async Task Any_web_server_is_asked_and_one_in_memory_is_registered_without_a_port(string host, int? port, params string[] urls)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         var addresses = new ServerAddressesFeature();
         Array.ForEach(urls, addresses.Addresses.Add);
         var features = new FeatureCollection();
@@ -54,10 +54,10 @@ public sealed class AutomaticUrlTests : IDisposable
         IServer web = Substitute.For<IServer>();
         web.Features.Returns(features);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Logging.AddProvider(_log);
+        builder.Logging.AddProvider(new FakeLoggerProvider(_log));
 
         // An instance without a port stops without draining.
-        builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString)
+        builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString).UseTestClock()
             .AddServiceRegistration("orders", options => options.DrainDelay = port is null ? TimeSpan.FromHours(1) : TimeSpan.Zero);
         using IHost app = builder.Build();
 
@@ -66,7 +66,7 @@ public sealed class AutomaticUrlTests : IDisposable
         await app.StopAsync();
 
         Assert.Equal((RegistrationState.Registered, host, port), (status.State, status.Instance?.Address, status.Instance?.Port));
-        Assert.Empty(_log.Lines);
+        Assert.Empty(_log.Problems());
     }
 
     [Theory]
@@ -108,5 +108,5 @@ public sealed class AutomaticUrlTests : IDisposable
     }
 
     private static Task<RegistrationStatus> SettledAsync(IHost app) => app.Services.GetRequiredKeyedService<IServiceRegistration>("orders")
-        .Status.FirstAsync(static status => status.State != RegistrationState.Pending).Timeout(RecipeWorld.Limit).ToTask();
+        .Status.FirstAsync(static status => status.State != RegistrationState.Pending).Timeout(Hang.Limit).ToTask();
 }

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
@@ -19,7 +20,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await Frozen.StartServerAsync();
         _proxy = FaultProxy.Start(_server.ConnectionString);
     }
 
@@ -38,7 +39,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         Disconnect();
         using IServicePicker picker = Directory(TimeSpan.FromMilliseconds(100)).CreatePicker("stock");
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => picker.PickAsync().AsTask().WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => picker.PickAsync().AsTask().WaitAsync(Hang.Limit));
         await UntilAsync(() => Record.Exception(() => picker.Pick()) is ConnectionUnavailableException);
         Assert.Throws<ConnectionUnavailableException>(() => picker.BeginCall());
 
@@ -59,7 +60,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
         tree.Send(TreeChangeKind.Suspended);
 
-        Assert.Same(outage, await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(RecipeWorld.Limit)));
+        Assert.Same(outage, await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit)));
         Assert.Throws<ConnectionUnavailableException>(() => picker.Pick());
         tree.Send(TreeChangeKind.Resynced);
         Assert.Null(picker.Pick());
@@ -75,7 +76,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
         await cancellation.CancelAsync();
 
-        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(RecipeWorld.Limit));
+        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Hang.Limit));
         Assert.Equal(cancellation.Token, error.CancellationToken);
     }
 
@@ -104,7 +105,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         _proxy.RefusesConnections = false;
         await _client!.ConnectAsync(Cancellation);
 
-        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(RecipeWorld.Limit);
+        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal("Stock", call.Instance.Name);
     }
 
@@ -172,12 +173,12 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         Task request = router.BeginCallAsync(Stock, null, Cancellation).AsTask();
         if (advancesTime)
             _time.Advance(TimeSpan.FromSeconds(5));
-        return await Assert.ThrowsAsync<HttpRequestException>(() => request.WaitAsync(RecipeWorld.Limit));
+        return await Assert.ThrowsAsync<HttpRequestException>(() => request.WaitAsync(Hang.Limit));
     }
 
     private IServiceDirectory Directory(TimeSpan operationTimeout)
     {
-        _client = CoordinationClient.Create(_proxy.ConnectionString, options => options.OperationTimeout = operationTimeout);
+        _client = Frozen.CreateClient(_proxy.ConnectionString, options => options.OperationTimeout = operationTimeout, TimeProvider.System);
         return _client.CreateServiceDirectory();
     }
 
@@ -189,7 +190,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     private async Task RegisterAsync(string service)
     {
-        await using var registrar = CoordinationClient.Create(_server.ConnectionString);
+        await using var registrar = Frozen.CreateClient(_server.ConnectionString);
         byte[] data = ServiceInstanceJson.Write(new() { Name = service, Id = "one", Address = "127.0.0.1", Port = 80 });
         await registrar.CreateAsync($"/services/{service}/one", data, new() { CreateParents = true }, Cancellation);
     }

@@ -2,6 +2,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -16,15 +17,15 @@ public sealed class ReadinessTests
     [Fact]
     public async Task A_health_check_that_cannot_be_made_counts_as_not_ready_and_ends_nothing()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         bool broken = false;
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddLogging();
         builder.Services.AddHealthChecks().Add(new(
             "warm", _ => Volatile.Read(ref broken) ? throw new InvalidOperationException("no database") : new Healthy(), failureStatus: null, ["ready"]));
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
         {
             (o.Address, o.Port) = ("10.1.2.3", 5000);
             (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
@@ -36,7 +37,7 @@ public sealed class ReadinessTests
         Volatile.Write(ref broken, true);
         await UntilListedAsync(0);
         RegistrationStatus unready = await host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status
-            .FirstAsync(static s => s.Error is not null).Timeout(RecipeWorld.Limit).ToTask();
+            .FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
         Assert.Contains("no database", unready.Error!.Message, StringComparison.Ordinal);
         Volatile.Write(ref broken, false);
         await UntilListedAsync(1);
@@ -51,41 +52,47 @@ public sealed class ReadinessTests
     [Fact]
     public async Task An_instance_that_was_taken_off_the_list_a_moment_ago_still_drains_and_one_that_never_was_ready_says_why()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         bool ready = false;
-        var time = new DrainTime();
+        var time = new ObservedTimeProvider();
+        (TimeSpan interval, TimeSpan drain) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddLogging().AddSingleton<TimeProvider>(time);
         builder.Services.AddHealthChecks()
             .AddCheck("warm", () => Volatile.Read(ref ready) ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(), ["ready"]);
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", o =>
         {
-            (o.Address, o.Port, o.DrainDelay) = ("10.1.2.3", 5000, DrainTime.Drain);
-            (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
+            (o.Address, o.Port, o.DrainDelay) = ("10.1.2.3", 5000, drain);
+            (o.ReadinessTag, o.ReadinessInterval) = ("ready", interval);
         });
         using IHost host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
-        IObservable<RegistrationStatus> status = host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status.Timeout(RecipeWorld.Limit);
+        IObservable<RegistrationStatus> status = host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Status.Timeout(Hang.Limit);
         Assert.Equal(
             "These readiness checks are unhealthy: warm.",
             (await status.FirstAsync(static s => s.Error is not null).ToTask()).Error!.Message);
         Volatile.Write(ref ready, true);
+        time.Advance(interval);
         await status.FirstAsync(static s => s.State == RegistrationState.Registered).ToTask();
         Volatile.Write(ref ready, false);
+        time.Advance(interval);
         await status.FirstAsync(static s => s.Error is not null).ToTask();
+        time.Advance(interval);
 
         Task stopping = host.StopAsync(TestContext.Current.CancellationToken);
 
-        await time.EndOneAsync(TestContext.Current.CancellationToken).WaitAsync(RecipeWorld.Limit);
-        await stopping.WaitAsync(RecipeWorld.Limit);
+        await time.WaitForTimerAsync(drain - interval);
+        Assert.False(stopping.IsCompleted);
+        time.Advance(drain - interval);
+        await stopping.WaitAsync(Hang.Limit);
     }
 
     /// <summary>As when a sink of the log is broken at the same time.</summary>
     [Fact]
     public async Task Whatever_ends_the_checks_the_instance_is_withdrawn_at_the_end()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         bool broken = false;
         using var log = new BrokenLog();
@@ -94,7 +101,7 @@ public sealed class ReadinessTests
         builder.Services.AddSingleton<ILoggerFactory>(log);
         builder.Services.AddHealthChecks().Add(new(
             "warm", _ => Volatile.Read(ref broken) ? throw new InvalidOperationException("no database") : new Healthy(), failureStatus: null, ["ready"]));
-        builder.Services.AddCoordination(server.ConnectionString).AddServiceRegistration("orders", static o =>
+        builder.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
         {
             (o.Address, o.Port) = ("10.1.2.3", 5000);
             (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
@@ -103,7 +110,7 @@ public sealed class ReadinessTests
         await host.StartAsync(TestContext.Current.CancellationToken);
         await RecipeWorld.UntilAsync(async () => (await directory.GetInstancesAsync("orders")).Count == 1, "the instance is listed");
         Volatile.Write(ref broken, true);
-        await log.Thrown.Task.WaitAsync(RecipeWorld.Limit);
+        await log.Thrown.Task.WaitAsync(Hang.Limit);
 
         await host.StopAsync(TestContext.Current.CancellationToken);
 

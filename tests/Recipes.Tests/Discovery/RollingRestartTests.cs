@@ -19,12 +19,13 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     private const int Instances = 5;
     private const int Callers = 8;
     private static readonly int Rounds = ProofScale.Of(1, 2, 10);
+    private static readonly TimeSpan Drain = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, int> _answers = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly List<(WebApplication Application, int Port)> _running = [];
     private readonly int[] _turns = new int[Callers];
-    private readonly DrainTime _time = new();
+    private readonly ObservedTimeProvider _time = new();
     private EmbeddedServer _server = null!;
     private ServiceProvider _caller = null!;
 
@@ -32,9 +33,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
 
     public async ValueTask InitializeAsync()
     {
-        _server = await EmbeddedServer.StartAsync();
+        _server = await Frozen.StartServerAsync();
         var services = new ServiceCollection();
-        services.AddCoordination(_server.ConnectionString).AddServiceDirectory();
+        services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddSingleton<IServiceDirectory>(
             static provider => new NotedDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
         services.AddHttpClient("caller").AddCoordinationServiceDiscovery()
@@ -45,9 +46,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     public async ValueTask DisposeAsync()
     {
         await _caller.DisposeAsync();
-        _time.EndAll();
-        foreach ((WebApplication application, _) in _running)
-            await application.DisposeAsync();
+        Task disposed = Task.WhenAll(_running.Select(static instance => instance.Application.DisposeAsync().AsTask()));
+        await _time.AdvanceUntilAsync(Drain, () => disposed.IsCompleted, "the instances have drained");
+        await disposed;
         await _server.DisposeAsync();
     }
 
@@ -68,7 +69,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
                 (WebApplication old, int port) = _running[i];
                 Task stopping = old.StopAsync(Cancellation);
                 await ForgottenAsync(port);
-                await _time.EndOneAsync(Cancellation).WaitAsync(RecipeWorld.Limit, Cancellation);
+                await _time.AdvanceToTimerAsync(Drain);
                 await stopping;
                 await old.DisposeAsync();
                 _running[i] = await StartAsync($"{round}-{i}");
@@ -150,12 +151,12 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         builder.Logging.ClearProviders();
         int port = LoopbackPort.Free();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
-        builder.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = TimeSpan.FromSeconds(60));
+        builder.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = Hang.Limit);
         builder.Services.AddSingleton<TimeProvider>(_time);
-        builder.Services.AddCoordination(_server.ConnectionString).AddServiceRegistration("shop", o =>
+        builder.Services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceRegistration("shop", o =>
         {
             (o.Address, o.Port) = ("127.0.0.1", port);
-            o.DrainDelay = DrainTime.Drain;
+            o.DrainDelay = Drain;
         });
         WebApplication instance = builder.Build();
         instance.MapGet("/name", async () =>

@@ -5,6 +5,7 @@ using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -68,9 +69,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         else
             client.Before = HangAsync;
         IPersistentNode node = client.KeepNode(Path);
-        await reached.Task.WaitAsync(RecipeWorld.Limit);
+        await reached.Task.WaitAsync(Hang.Limit);
 
-        await node.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Null(_world.Tree.Find(Path));
     }
@@ -84,7 +85,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
             : Task.CompletedTask;
 
         IPersistentNode node = client.KeepNode(Path, "mine"u8.ToArray(), new() { Ephemeral = false });
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         await node.DisposeAsync();
 
         Assert.Null(_world.Tree.Find(Path));
@@ -94,21 +95,25 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_node_that_is_not_ephemeral_goes_though_it_is_disposed_while_there_is_no_session()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        // The dispose waits for one session timeout in real time.
+        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(4));
+        var clock = new FakeTimeProvider();
+        await using var client = Frozen.CreateClient(proxy.ConnectionString, static o => o.SessionTimeout = Hang.Limit, clock);
         IPersistentNode node = client.KeepNode(Path, options: new() { Ephemeral = false });
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         proxy.RefusesConnections = true;
         proxy.CutAll();
-        await RecipeWorld.UntilCancelledAsync(client.Session.Lost);
+        CancellationToken lost = client.Session.Lost;
+        clock.Advance(client.Session.Timeout);
+        await RecipeWorld.UntilCancelledAsync(lost);
 
         Task disposed = node.DisposeAsync().AsTask();
         proxy.RefusesConnections = false;
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
         await client.DisposeAsync();
 
-        await using var other = CoordinationClient.Create(server.ConnectionString);
+        await using var other = Frozen.CreateClient(server.ConnectionString);
         Assert.Null(await other.ExistsAsync(Path));
     }
 
@@ -122,7 +127,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
             : Task.CompletedTask;
 
         await using IPersistentNode node = client.KeepNode(Path);
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal(1, creates);
         Assert.Equal(client.Session.Id, _world.Tree.Find(Path)!.Stat.EphemeralOwner);
@@ -135,9 +140,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     public async Task A_write_that_never_gets_a_reply_is_told_and_not_tried_without_end(string write)
     {
         FakeClient client = _world.NewClient();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using var node = new PersistentNode(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, new());
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         int tries = 0;
         client.Before = (step, path, _) =>
         {
@@ -150,17 +155,11 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         if (write == "create")
             _world.Tree.Delete(Path);
         Task setting = node.SetAsync("too large"u8.ToArray()).AsTask();
-        await node.Status.FirstAsync(static status => status.Error is OutcomeUnknownException).Timeout(RecipeWorld.Limit).ToTask();
+        await node.Status.FirstAsync(static status => status.Error is OutcomeUnknownException).Timeout(Hang.Limit).ToTask();
 
         Assert.InRange(Volatile.Read(ref tries), 1, 2);
         client.Before = null;
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(setting.IsCompletedSuccessfully);
-            },
-            "the node has its data");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => setting.IsCompletedSuccessfully, "the node has its data");
     }
 
     /// <summary>Either this client refuses it, or it believes that the server takes more than it does.</summary>
@@ -169,12 +168,12 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
     public async Task Data_that_no_server_takes_is_told_and_others_keep_their_connection(int limit, ErrorCode told, int connections)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, o => o.MaxRequestSize = limit);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString, o => o.MaxRequestSize = limit);
         await using IPersistentNode node = client.KeepNode(Path, new byte[2_000_000]);
 
-        PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(RecipeWorld.Limit).ToTask();
+        PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(Hang.Limit).ToTask();
 
         Assert.Equal(told, Assert.IsAssignableFrom<CoordinationException>(status.Error).Code);
         Assert.InRange(proxy.AcceptedConnections, 1, connections);
@@ -191,11 +190,11 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         // Its time stands still: whoever waited for some of it would do so for good.
         await using var node = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, new FakeTimeProvider()), Path, default, new() { Ephemeral = ephemeral });
-        await node.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         (client.Outage, client.IsFull) = (room.Task, true);
 
-        await node.DisposeAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.NotNull(_world.Tree.Find(Path));
         Assert.False(KeptPaths.TryTake(client, Path, this));
@@ -210,31 +209,25 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     {
         FakeClient client = _world.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());
-        await first.WaitUntilPresentAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await first.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Before = (step, _, _) => step == "exists" && (asked.TrySetResult() || asked.Task.IsCompleted) ? answered.Task : Task.CompletedTask;
         Task disposing = first.DisposeAsync().AsTask();
-        await asked.Task.WaitAsync(RecipeWorld.Limit);
+        await asked.Task.WaitAsync(Hang.Limit);
         client.ExpireSession();
-        await disposing.WaitAsync(RecipeWorld.Limit);
+        await disposing.WaitAsync(Hang.Limit);
 
         var created = new TaskCompletionSource<long>();
         client.After = (step, _, _) => Task.FromResult(step == "create" && created.TrySetResult(_world.Tree.Find(Path)!.Stat.Czxid));
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         await using var second = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, "second"u8.ToArray(), new());
-        await second.Status.FirstAsync(static status => status is not { State: PersistentNodeState.Pending, Error: null }).Timeout(RecipeWorld.Limit).ToTask();
+        await second.Status.FirstAsync(static status => status is not { State: PersistentNodeState.Pending, Error: null }).Timeout(Hang.Limit).ToTask();
         answered.SetResult();
-        await first.Status.LastAsync().Timeout(RecipeWorld.Limit).ToTask();
+        await first.Status.LastAsync().Timeout(Hang.Limit).ToTask();
         Task present = second.WaitUntilPresentAsync().AsTask();
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(present.IsCompletedSuccessfully);
-            },
-            "the second node is there");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => present.IsCompletedSuccessfully, "the second node is there");
 
         Assert.Equal(await created.Task, _world.Tree.Find(Path)?.Stat.Czxid);
     }

@@ -16,14 +16,14 @@ public sealed class LostReplyTests
     [MemberData(nameof(Cases))]
     public async Task A_lost_reply_leaves_one_contender_that_holds(int answer, ContenderNaming naming)
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString);
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString);
         await client.ConnectAsync();
         _ = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
 
-        await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
         await RecipeWorld.UntilAsync(async () => await handle.ConfirmAsync(), "the hold is confirmed");
         string name = Assert.Single(await RecipeWorld.ChildrenAsync(observer, Path));
@@ -33,11 +33,11 @@ public sealed class LostReplyTests
     [Fact]
     public async Task Attempts_that_are_given_up_during_an_outage_share_one_search_which_finds_them_all()
     {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var observer = CoordinationClient.Create(server.ConnectionString);
-        await using var client = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(40));
-        await using IDistributedLockHandle held = await observer.CreateLock(Path).AcquireAsync(RecipeWorld.Limit);
+        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using var client = Frozen.CreateClient(proxy.ConnectionString);
+        await using IDistributedLockHandle held = await observer.CreateLock(Path).AcquireAsync(Hang.Limit);
         await client.ConnectAsync();
         proxy.BlackHole(FrameDirection.ToClient);
 

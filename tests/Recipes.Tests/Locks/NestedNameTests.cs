@@ -1,12 +1,14 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A recipe named <c>a/b</c> does not affect the recipe named <c>a</c>, whatever <c>b</c> looks like.</summary>
 public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
 {
-    private readonly ProblemLog _log = new();
+    private readonly FakeLogCollector _log = new();
 
     [Theory]
     [InlineData(ContenderNaming.Curator, "block-0000000000")]
@@ -35,7 +37,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         IDistributedLockHandle held = await Locks(_two).CreateLock("file").AcquireAsync();
         await using IDistributedLockHandle nested = await Locks(_two).CreateLock("file/block-0000000001").AcquireAsync();
         var position = new FirstPosition();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Hang.Limit);
 
         Task<IDistributedLockHandle> waiting = Locks(_one).CreateLock("file").AcquireAsync(position, null, limit.Token).AsTask();
 
@@ -50,7 +52,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     {
         await using IDistributedLockHandle nested = await Locks(_two).CreateLock("file/block-0000000000").AcquireAsync();
 
-        await using IDistributedLockHandle held = await Locks(_one).CreateLock("file").AcquireAsync().AsTask().WaitAsync(RecipeWorld.Limit);
+        await using IDistributedLockHandle held = await Locks(_one).CreateLock("file").AcquireAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.True(await held.ConfirmAsync());
     }
@@ -85,8 +87,8 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         foreach (string name in (string[])["orders", "orders", "mixed", "mixed"])
             await (await locks.CreateLock(name).AcquireAsync()).DisposeAsync();
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(!_log.Lines.IsEmpty), "the kazoo contender is logged");
-        Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        await RecipeWorld.UntilAsync(() => Task.FromResult(_log.Problems().Length > 0), "the kazoo contender is logged");
+        Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Problems()), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,7 +100,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
             async () => await _one.CreateDoubleBarrier("/round", 2).EnterAsync(TimeSpan.FromMilliseconds(50)));
 
         IBarrierStay alone = await _one.CreateDoubleBarrier("/round", 1).EnterAsync();
-        await alone.LeaveAsync(RecipeWorld.Limit);
+        await alone.LeaveAsync(Hang.Limit);
         Assert.Null(await _one.ExistsAsync("/round/ready"));
     }
 
@@ -111,7 +113,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     }
 
     private DistributedLockProvider Locks(ICoordinationClient client, ContenderNaming naming = ContenderNaming.Curator) =>
-        new(new(client, _log, RecipeMetrics.Shared, TimeProvider.System), new() { Naming = naming });
+        new(new(client, new FakeLogger(_log), RecipeMetrics.Shared, TimeProvider.System), new() { Naming = naming });
 
     private sealed class FirstPosition() : TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously), IProgress<int>
     {

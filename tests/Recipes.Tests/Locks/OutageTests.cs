@@ -27,7 +27,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         client.NoticeLoss();
 
-        await released.WaitAsync(RecipeWorld.Limit);
+        await released.WaitAsync(Hang.Limit);
         Assert.Equal(0, client.Holds);
         Assert.Single(_world.Tree.Children("/locks/outage"));
         _over.SetResult();
@@ -41,7 +41,7 @@ public sealed class OutageTests : IAsyncDisposable
     public async Task A_persistent_node_is_waited_for_until_the_session_is_lost_and_deleted_after_that(bool ephemeral)
     {
         FakeClient client = _world.NewClient();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time);
         var node = new PersistentNode(context, "/kept/outage", default, new() { Ephemeral = ephemeral });
         await node.WaitUntilPresentAsync();
@@ -58,21 +58,15 @@ public sealed class OutageTests : IAsyncDisposable
 
         if (!ephemeral)
         {
-            await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers > 1), "the next session is waited for");
+            await time.WaitForTimerAsync(client.Session.Timeout);
             Assert.False(disposed.IsCompleted);
             time.Advance(client.Session.Timeout);
         }
 
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
         Assert.Single(_world.Tree.Children("/kept"));
         _over.SetResult();
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(_world.Tree.Children("/kept").Count == 0);
-            },
-            "the node is gone");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => _world.Tree.Children("/kept").Count == 0, "the node is gone");
     }
 
     [Fact]
@@ -86,7 +80,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         client.NoticeLoss();
 
-        await disposed.WaitAsync(RecipeWorld.Limit);
+        await disposed.WaitAsync(Hang.Limit);
         _over.SetResult();
     }
 
@@ -97,7 +91,7 @@ public sealed class OutageTests : IAsyncDisposable
         await using IDistributedSemaphoreHandle rival = await _world.NewClient().CreateSemaphore("/locks/outage", 1).AcquireAsync();
         client.Outage = _over.Task;
 
-        Assert.Null(await client.CreateSemaphore("/locks/outage", 1).TryAcquireAsync(Short).AsTask().WaitAsync(RecipeWorld.Limit));
+        Assert.Null(await client.CreateSemaphore("/locks/outage", 1).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
         _over.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/locks/outage/locks", 0);
@@ -111,14 +105,14 @@ public sealed class OutageTests : IAsyncDisposable
     {
         FakeClient client = _world.NewClient();
         client.Before = (step, _, token) => step == unanswered ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask;
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var locks = new DistributedLockProvider(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), new());
         Task waiting = locks.CreateSemaphore("outage", 1).TryAcquireAsync(Short).AsTask();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(time.PendingTimers > 0), "the call has started");
 
-        time.Advance(new CoordinationOptions().OperationTimeout);
+        await time.AdvanceToTimerAsync(Short);
+        time.Advance(client.OperationTimeout - Short);
 
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(RecipeWorld.Limit));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit));
 
         await RecipeWorld.UntilAsync(() => Task.FromResult(_world.Tree.Ephemerals().Count == 0 && client.Holds == 0), "nothing is left");
     }
@@ -130,7 +124,7 @@ public sealed class OutageTests : IAsyncDisposable
         await using IDistributedLockHandle rival = await _world.NewClient().CreateLock("/locks/b").AcquireAsync();
         client.Outage = _over.Task;
 
-        Assert.Null(await client.CreateCompositeLock([(ZnodePath)"/locks/a", "/locks/b"]).TryAcquireAsync(Short).AsTask().WaitAsync(RecipeWorld.Limit));
+        Assert.Null(await client.CreateCompositeLock([(ZnodePath)"/locks/a", "/locks/b"]).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
         _over.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/locks/a", 0);
@@ -144,10 +138,10 @@ public sealed class OutageTests : IAsyncDisposable
         await using var leader = new Leader();
         leader.Attach(new LeaderLatch(context, "/leaders/outage", new LeaderLatchOptions()), NullLogger.Instance, TimeProvider.System, new());
         await leader.StartAsync(CancellationToken.None);
-        await leader.Leads.Task.WaitAsync(RecipeWorld.Limit);
+        await leader.Leads.Task.WaitAsync(Hang.Limit);
         client.Outage = _over.Task;
 
-        await leader.StoppingAsync(new(canceled: true)).WaitAsync(RecipeWorld.Limit);
+        await leader.StoppingAsync(new(canceled: true)).WaitAsync(Hang.Limit);
 
         _over.SetResult();
         await RecipeWorld.UntilChildrenAsync(client, "/leaders/outage", 0);

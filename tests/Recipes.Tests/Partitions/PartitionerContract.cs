@@ -3,7 +3,7 @@ using Coordination.Client;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using NSubstitute;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -29,10 +29,10 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
         await UntilAsync(
             static owners => owners.Length == Partitions.Length && owners.Distinct(StringComparer.Ordinal).Count() == 2, "both have some");
         await endOne.CancelAsync();
-        await one.WaitAsync(RecipeWorld.Limit);
+        await one.WaitAsync(Hang.Limit);
         await UntilAsync(static owners => owners.Count(static o => o == "two") == Partitions.Length, "two has them all");
         await endTwo.CancelAsync();
-        await two.WaitAsync(RecipeWorld.Limit);
+        await two.WaitAsync(Hang.Limit);
 
         Assert.Empty(_overlaps);
         Assert.Empty(_owners);
@@ -62,7 +62,7 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
             },
             "one has them all again");
         await end.CancelAsync();
-        await one.WaitAsync(RecipeWorld.Limit);
+        await one.WaitAsync(Hang.Limit);
         Assert.Empty(_overlaps);
     }
 
@@ -80,9 +80,9 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
             },
             end.Token);
 
-        Assert.Equal("auditor", await identity.Task.WaitAsync(RecipeWorld.Limit));
+        Assert.Equal("auditor", await identity.Task.WaitAsync(Hang.Limit));
         await end.CancelAsync();
-        await running.WaitAsync(RecipeWorld.Limit);
+        await running.WaitAsync(Hang.Limit);
     }
 
     private Task RunAsync(ICoordinationClient client, string name, CancellationToken end) =>
@@ -110,7 +110,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     public async Task Work_that_uses_something_disposed_starts_again_like_any_that_throws()
     {
         await using var world = new FakeWorld();
-        var time = new FakeTimeProvider();
+        var time = new ObservedTimeProvider();
         var context = new RecipeContext(world.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time);
         var partitioner = new Partitioner(context, "/partitions", ["p"], new LockOptions());
         using var end = new CancellationTokenSource();
@@ -120,15 +120,9 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
             (_, token) => Interlocked.Increment(ref runs) == 1 ? throw new ObjectDisposedException("a stream") : Task.Delay(Timeout.Infinite, token),
             end.Token);
 
-        await RecipeWorld.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(Volatile.Read(ref runs) == 2);
-            },
-            "the work has started again");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => Volatile.Read(ref runs) == 2, "the work has started again");
         await end.CancelAsync();
-        await running.WaitAsync(RecipeWorld.Limit);
+        await running.WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -136,8 +130,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
-        ILogger log = Substitute.For<ILogger>();
-        log.IsEnabled(LogLevel.Error).Returns(true);
+        var log = new FakeLogger();
         var partitioner = new Partitioner(new(client, log, RecipeMetrics.Shared, TimeProvider.System), "/partitions", ["p"], new LockOptions());
         using var end = new CancellationTokenSource();
         int runs = 0;
@@ -151,9 +144,9 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
                     await end.CancelAsync();
                 await Task.Delay(Timeout.Infinite, token);
             },
-            end.Token).WaitAsync(RecipeWorld.Limit);
+            end.Token).WaitAsync(Hang.Limit);
 
-        Assert.DoesNotContain(log.ReceivedCalls(), static call => call.GetMethodInfo().Name == nameof(ILogger.Log));
+        Assert.DoesNotContain(log.Collector.GetSnapshot(), static record => record.Level == LogLevel.Error);
     }
 }
 
