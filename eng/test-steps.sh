@@ -24,13 +24,18 @@ run_tests() {
     timeout --kill-after=30 40m dotnet test --report-xunit-trx --results-directory "$results" "$@"
 }
 
-# run_category CATEGORY FOLDER ARGUMENT...: runs the tests of one category in the projects under a folder. Does nothing if it has none.
+# run_category CATEGORY ARGUMENT...: runs the slow tests of one category. It starts only the projects that have some.
 run_category() {
-    local category=$1 folder=$2 modules
-    shift 2
-    modules=$(grep --recursive --files-with-matches --include='*.cs' --fixed-strings "Trait(\"Category\", \"$category\")" "$folder" |
-        cut -d/ -f1-3 | sort -u | sed -E 's|.*/([^/]*)|&/bin/Debug/net10.0/Coordination.\1.dll|' | paste -sd';')
-    [ -z "$modules" ] || run_tests --test-modules "$modules" --filter-trait "Category=$category" "$@"
+    local category=$1 project module modules=
+    shift
+    for project in tests/Slow/*/*.Tests.csproj; do
+        grep --recursive --quiet --include='*.cs' --fixed-strings "Trait(\"Category\", \"$category\")" "${project%/*}" || continue
+        module=${project%/*}/bin/Debug/net10.0/Coordination.$(basename "$project" .csproj).dll
+        [ -f "$module" ] || { echo "$module was not built." >&2; return 1; }
+        modules+=${modules:+;}$module
+    done
+    [ -n "$modules" ] || { echo "No test has the category $category." >&2; return 1; }
+    run_tests --test-modules "$modules" --filter-trait "Category=$category" "$@"
 }
 
 # Prints the report, whose last line is "tests: N passed, N failed", and exits.

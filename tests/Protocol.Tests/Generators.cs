@@ -1,3 +1,4 @@
+using Coordination.Testing;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -6,8 +7,8 @@ namespace Coordination.Protocol.Tests;
 /// <summary>Generators of everything that can stand in a record, with the corners of each type over-represented.</summary>
 internal static class Generators
 {
-    /// <summary>The fixed seed, so that every run checks the same values.</summary>
-    public static readonly Rnd Seed = new(1);
+    /// <summary>The seed of every property.</summary>
+    public static readonly Rnd Seed = new((ulong)ProofSeed.Value);
 
     /// <summary>Settings that check a property with this many values from <see cref="Seed"/>.</summary>
     public static Config Runs(int count) => Config.QuickThrowOnFailure.WithMaxTest(count).WithQuietOnSuccess(true).WithReplay(Seed.Seed, Seed.Gamma);

@@ -25,6 +25,7 @@ public sealed class EmbeddedMember
     private bool _hasStarted;
     private Task<Exception>? _faulted;
     private ThreadPause? _pause;
+    private Task _resumed = Task.CompletedTask;
     private EmbeddedMemberFigures _lastFigures = new(EmbeddedMemberState.Stopped, null, 0, 0, 0);
 
     internal EmbeddedMember(long id, string directory, string secretFile, EmbeddedEnsembleOptions options, Action<EmbeddedMember> changed)
@@ -159,7 +160,7 @@ public sealed class EmbeddedMember
         ThreadPause pause = new();
         TaskCompletionSource stands = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _pause = pause;
-        Task<bool> paused = _host.CallAsync((_, _) =>
+        _resumed = _host.CallAsync((_, _) =>
         {
             See(_sight with { IsPaused = true });
             Gate.IsPaused = true;
@@ -169,13 +170,16 @@ public sealed class EmbeddedMember
             See(_sight with { IsPaused = false });
             return true;
         });
-        await Task.WhenAny(stands.Task, paused).ConfigureAwait(false);
+        await Task.WhenAny(stands.Task, _resumed).ConfigureAwait(false);
     });
 
-    internal Task ResumeAsync() => DoAsync(() =>
+    internal Task ResumeAsync() => DoAsync(async () =>
     {
-        Interlocked.Exchange(ref _pause, null)?.End();
-        return Task.CompletedTask;
+        if (Interlocked.Exchange(ref _pause, null) is not { } pause)
+            return;
+
+        pause.End();
+        await _resumed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     });
 
     /// <summary>Waits for the inputs already posted to the event loop. Returns immediately if the member is paused.</summary>

@@ -114,6 +114,40 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
         await WaitAsync(ensemble, _ => former.State == EmbeddedMemberState.Following);
     }
 
+    [Fact]
+    public async Task Advancing_right_after_a_resume_keeps_the_leader()
+    {
+        await using EmbeddedEnsemble ensemble = await StartAsync(new() { SyncLimit = 10 });
+        (EmbeddedMember leader, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);
+        for (int round = 0; round < 50; round++)
+        {
+            await ensemble.PauseAsync(leader.Id);
+            await ensemble.ResumeAsync(leader.Id);
+            Assert.Equal(EmbeddedMemberState.Leading, leader.State);
+            _time.Advance(10 * Tick);
+        }
+
+        using RawClient client = await ConnectAsync(leader);
+        Assert.All(ensemble.Members, member => Assert.Equal(epoch, member.Epoch));
+    }
+
+    [Fact]
+    public async Task Restarted_member_does_not_reuse_the_id_of_an_expired_session()
+    {
+        await using EmbeddedEnsemble ensemble = await StartAsync(new());
+        EmbeddedMember member = ensemble.Leader!;
+        using RawClient first = await ConnectAsync(member);
+        Assert.True(await ensemble.ExpireSessionAsync(first.Session.SessionId));
+
+        await ensemble.StopAsync(member.Id);
+        await WaitAsync(ensemble, static all => all.Leader is not null);
+        await ensemble.RestartAsync(member.Id);
+        await WaitAsync(ensemble, _ => member.State == EmbeddedMemberState.Following);
+
+        using RawClient second = await ConnectAsync(member);
+        Assert.NotEqual(first.Session.SessionId, second.Session.SessionId);
+    }
+
     private static Task WaitAsync(EmbeddedEnsemble ensemble, Func<EmbeddedEnsemble, bool> condition) =>
         ensemble.WaitAsync(condition).AsTask().WaitAsync(Hang.Limit);
 

@@ -6,6 +6,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>What a crowd of connections has left is collected once they are gone, and only then.</summary>
+/// <remarks>A collection that another test causes would hide a broken trimmer, so these tests run alone.</remarks>
+[Collection(nameof(Alone))]
 public sealed class MemoryTrimmerTests
 {
     [Fact]

@@ -16,7 +16,7 @@ public sealed class PartingSocketTests : IDisposable
 
     public PartingSocketTests()
     {
-        _parting = new LingeringClose(_thread, timeout: (int)Hang.Limit.TotalMilliseconds);
+        _parting = new LingeringClose(_thread, timeout: 2 * (int)Hang.Limit.TotalMilliseconds);
         _thread.Attach((_, key) => _parting.Ready(key), static _ => { });
         _thread.Start(static () => false, static () => { });
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));

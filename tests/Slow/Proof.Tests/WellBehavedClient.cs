@@ -3,6 +3,7 @@ using Coordination.Client;
 using Coordination.Proof.Tests.Processes;
 using Coordination.Proof.Worker;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 

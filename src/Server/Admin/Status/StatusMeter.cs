@@ -99,7 +99,8 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
     {
         try
         {
-            return source.GetAsync(Timeout, CancellationToken.None).GetAwaiter().GetResult();
+            // This blocks the caller, which therefore could not advance a manual clock.
+            return source.GetAsync().WaitAsync(Timeout, TimeProvider.System).GetAwaiter().GetResult();
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {

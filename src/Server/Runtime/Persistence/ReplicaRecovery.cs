@@ -144,8 +144,8 @@ internal static class ReplicaRecovery
         Watches = new WatchLimits(NoneIfZero(options.MaxWatchesPerSession), NoneIfZero(options.MaxWatches)),
         Access = options.Security.ToRules(options.Tls.IsOn),
 
-        // Unlike the monotonic clock, the wall clock keeps increasing across a reboot.
-        SessionIdSeedMilliseconds = clock.Now.WallMilliseconds,
+        // Unlike the monotonic clock, the wall clock keeps increasing across a reboot. A stopped manual clock would repeat ids.
+        SessionIdSeedMilliseconds = (clock.IsGiven ? MonotonicClock.Real : clock).Now.WallMilliseconds,
     });
 
     private static int NoneIfZero(int limit) => limit == 0 ? int.MaxValue : limit;

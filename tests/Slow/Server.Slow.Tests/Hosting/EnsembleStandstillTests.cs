@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>Members detect their own pauses on the real clock, so these tests run alone.</summary>
-[Collection(nameof(Alone))]
+[Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposable
 {
     private readonly MemberLog _log = new();

@@ -7,7 +7,7 @@ using static Coordination.Server.Tests.Hosting.DiskFullTests;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>The client's session deadline runs on the real clock, so this test runs alone.</summary>
-[Collection(nameof(Alone))]
+[Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class FullDiskLockTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
