@@ -6,6 +6,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -81,16 +82,17 @@ public sealed class HostingTests
         await using var observer = Frozen.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         HealthStatus health = HealthStatus.Unhealthy;
+        var time = new FakeTimeProvider();
         using IHost host = Host(b =>
         {
-            b.Services.AddLogging();
+            b.Services.AddLogging().AddSingleton<TimeProvider>(time);
             b.Services.AddHealthChecks()
                 .AddCheck("warm", () => new HealthCheckResult(health), ["ready"])
                 .AddCheck("other", static () => HealthCheckResult.Unhealthy());
             b.Services.AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", static o =>
             {
                 (o.Address, o.Port) = ("10.1.2.3", 5000);
-                (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromMilliseconds(20));
+                (o.ReadinessTag, o.ReadinessInterval) = ("ready", TimeSpan.FromSeconds(1));
             });
         });
 
@@ -102,12 +104,15 @@ public sealed class HostingTests
         Assert.Empty(await directory.GetInstancesAsync("orders"));
         await registration.UpdateAsync(registration.Instance! with { Port = 5001 });
         health = HealthStatus.Degraded;
+        time.Advance(TimeSpan.FromSeconds(1));
         await UntilPortsAsync(5001);
         health = HealthStatus.Unhealthy;
+        time.Advance(TimeSpan.FromSeconds(1));
         await UntilPortsAsync();
         RegistrationStatus unready = await registration.Status.FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
         Assert.Contains("warm", unready.Error!.Message, StringComparison.Ordinal);
         health = HealthStatus.Healthy;
+        time.Advance(TimeSpan.FromSeconds(1));
         await UntilPortsAsync(5001);
         await host.StopAsync();
         Assert.Empty(await directory.GetInstancesAsync("orders"));
