@@ -69,7 +69,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     [Fact]
     public async Task Whoever_blocks_for_good_keeps_a_thread_and_not_the_session()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient client = server.Connect(clock: clock);
         SessionInfo session = await client.ConnectAsync(Cancelled);
         using IDisposable hold = client.HoldSession();

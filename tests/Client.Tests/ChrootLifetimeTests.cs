@@ -11,7 +11,7 @@ public sealed class ChrootLifetimeTests
     [Fact]
     public async Task Idle_chroot_keeps_its_data()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(
             new() { TimeProvider = clock, Configure = static options => options.ContainerCheckInterval = TimeSpan.FromMilliseconds(20) }, Cancellation);
         await using CoordinationClient client = TestClient.Create(server.ConnectionString + "/app");

@@ -44,7 +44,7 @@ public sealed class ClientGaugeTests : IDisposable
     [Fact]
     public async Task State_time_left_and_watches_can_be_read_until_the_client_is_closed()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using (var client = TestClient.From(
             new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = Factory, Name = "audit" }, clock))

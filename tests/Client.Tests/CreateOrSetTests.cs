@@ -60,7 +60,7 @@ public sealed partial class CreateOrSetTests(OurFixture server) : IClassFixture<
     [Fact]
     public async Task Persistent_parents_outlive_their_children_and_containers_do_not()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using EmbeddedServer reaping = await EmbeddedServer.StartAsync(
             new() { TimeProvider = clock, Configure = static options => options.ContainerCheckInterval = TimeSpan.FromMilliseconds(20) }, Cancellation);
         await using CoordinationClient client = TestClient.Create(reaping.ConnectionString);

@@ -19,7 +19,7 @@ public sealed class EnforcedAuthenticationTests
                 Configure = static options => (options.Security.EnforceAuthentication, options.Security.EnforcedSchemes) = (true, ["digest"]),
             },
             Cancellation);
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var client = TestClient.From(
             new()
             {

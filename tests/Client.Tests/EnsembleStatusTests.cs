@@ -36,7 +36,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     public async Task Members_are_identified_and_a_stopped_member_stays_in_the_list()
     {
         LinuxOnly.Require();
-        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { SyncLimit = 300 }, Cancellation);
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { TimeProvider = new ObservedTimeProvider() }, Cancellation);
         await using CoordinationClient client = TestClient.Create(ensemble.ConnectionString);
 
         EnsembleStatus status = await WaitAsync(client, static status => status.Servers.All(static server => server.Lag == 0));
@@ -69,12 +69,12 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         WriteClient("client.pem");
         string address = $"127.0.0.1:{server.SecurePort}";
         await using CoordinationClient secure = TestClient.Create(address, options => Enable(options, "client.pem"));
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient plain = TestClient.Create(address, clock: clock);
 
         EnsembleServer answer = Assert.Single((await secure.GetEnsembleStatusAsync(WithMetrics, Cancellation)).Servers);
         Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
-        await clock.ElapseAsync(Hasty.Timeout);
+        await clock.AdvanceToTimerAsync(Hasty.Timeout);
         EnsembleServer refusal = Assert.Single((await asking).Servers);
 
         Assert.Equal(ServerRole.Standalone, answer.Role);
@@ -89,11 +89,11 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient client = TestClient.Create(listener.LocalEndpoint.ToString()!, clock: clock);
 
         Task<EnsembleStatus> asking = client.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
-        await clock.ElapseAsync(Hasty.Timeout);
+        await clock.AdvanceToTimerAsync(Hasty.Timeout);
         EnsembleStatus status = await asking;
 
         Assert.False(status.HasQuorum);

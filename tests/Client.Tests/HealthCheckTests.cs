@@ -10,7 +10,7 @@ public sealed class HealthCheckTests
     [Fact]
     public async Task A_connection_behind_which_no_quorum_answers_is_not_healthy()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero, clock);
         Task<SessionInfo> connecting = client.ConnectAsync().AsTask();
@@ -20,7 +20,7 @@ public sealed class HealthCheckTests
         HealthCheckContext context = ContextOf(check);
 
         Task<HealthCheckResult> checking = check.CheckHealthAsync(context, TestContext.Current.CancellationToken);
-        await clock.ElapseAsync(TimeSpan.FromSeconds(2));
+        await clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(2));
         HealthCheckResult health = await checking;
 
         Assert.Equal(HealthStatus.Degraded, health.Status);
@@ -76,7 +76,7 @@ public sealed class HealthCheckTests
     public async Task A_quorum_is_asked_only_when_nothing_else_has_told_of_it_lately_and_once_for_all_checks()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: clock);
         Task<SessionInfo> connecting = client.ConnectAsync(stop).AsTask();

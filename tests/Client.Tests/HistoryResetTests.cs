@@ -14,7 +14,7 @@ public sealed class HistoryResetTests
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly ClientClock _clock = new();
+    private readonly ObservedTimeProvider _clock = new();
     private readonly FakeTimeProvider _serverClock = new();
 
     [Fact]

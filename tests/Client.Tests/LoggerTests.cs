@@ -13,7 +13,7 @@ public sealed class LoggerTests
     [Fact]
     public async Task A_logger_that_blocks_does_not_delay_the_loss_of_the_session()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         using var unblock = new ManualResetEventSlim();
         await using var server = new ScriptedServer();
         await using CoordinationClient client = New(server, new FakeLogger(_ => unblock.Wait(Cancellation)), clock);
@@ -72,6 +72,6 @@ public sealed class LoggerTests
             static line => Assert.Contains("resumed session", line, StringComparison.Ordinal));
     }
 
-    private static CoordinationClient New(ScriptedServer server, ILogger logger, ClientClock? clock = null) =>
+    private static CoordinationClient New(ScriptedServer server, ILogger logger, ObservedTimeProvider? clock = null) =>
         TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { Logger = logger }, clock);
 }

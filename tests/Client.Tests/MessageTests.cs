@@ -64,7 +64,7 @@ public sealed class MessageTests
     public async Task Log_says_that_the_client_retries_when_no_server_is_reachable()
     {
         var logger = new FakeLogger();
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using var client = TestClient.From(
             new() { ConnectionString = server.ConnectionString, ConnectTimeout = TimeSpan.FromMilliseconds(50) },
@@ -73,7 +73,7 @@ public sealed class MessageTests
 
         Task connecting = client.ConnectAsync(Cancellation).AsTask();
         await (await server.AcceptAsync()).ReadFrameAsync();
-        await clock.ElapseAsync(TimeSpan.FromMilliseconds(50));
+        await clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(50));
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => connecting);
 
         string line = await logger.WaitForAsync("Cannot connect");
@@ -85,13 +85,13 @@ public sealed class MessageTests
     [Fact]
     public async Task Connect_timeout_is_reported_with_its_unit_and_option()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using CoordinationClient client =
             TestClient.Create(server.ConnectionString, static options => options.ConnectTimeout = TimeSpan.FromMilliseconds(50), clock);
 
         Task connecting = client.ConnectAsync(Cancellation).AsTask();
-        await clock.ElapseAsync(TimeSpan.FromMilliseconds(50));
+        await clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(50));
         ConnectionUnavailableException error = await Assert.ThrowsAsync<ConnectionUnavailableException>(() => connecting);
 
         Assert.Contains("within 50 ms (ConnectTimeout)", error.Message, StringComparison.Ordinal);

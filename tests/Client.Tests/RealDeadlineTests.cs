@@ -24,7 +24,7 @@ public sealed class RealDeadlineTests
     public async Task A_held_session_is_lost_soon_after_the_machine_wakes_and_not_at_the_next_heartbeat()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using var client = TestClient.From(
             new() { ConnectionString = server.ConnectionString, SessionTimeout = TimeSpan.FromSeconds(200) }, clock: clock);

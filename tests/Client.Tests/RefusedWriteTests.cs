@@ -10,7 +10,7 @@ public sealed class RefusedWriteTests
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly ClientClock _clock = new();
+    private readonly ObservedTimeProvider _clock = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -29,9 +29,9 @@ public sealed class RefusedWriteTests
         Assert.Equal(1, client.PendingGuaranteedDeletes);
 
         // A server without a quorum refuses this already.
-        await _clock.ElapseAsync(RetryPause);
+        await _clock.AdvanceToTimerAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), ErrorCode.NotReadOnly);
-        await _clock.ElapseAsync(RetryPause);
+        await _clock.AdvanceToTimerAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"));
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat));
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok);
@@ -51,7 +51,7 @@ public sealed class RefusedWriteTests
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.NotReadOnly, zxid: 5);
         await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
-        await _clock.ElapseAsync(RetryPause);
+        await _clock.AdvanceToTimerAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"), zxid: 9);
         await peer.ReplyAsync(
             await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = created, EphemeralOwner = owner }), zxid: 9);
@@ -92,7 +92,7 @@ public sealed class RefusedWriteTests
             await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
         }
 
-        await _clock.ElapseAsync(RetryPause, timers: 3);
+        await _clock.AdvanceToTimerAsync(RetryPause, timers: 3);
         await Eventually.HoldsAsync(
             () => client.PendingGuaranteedDeletes == 1, Hang.Limit, () => $"{client.PendingGuaranteedDeletes} are pending", Cancellation);
         await client.DisposeAsync();

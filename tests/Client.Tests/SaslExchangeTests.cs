@@ -12,7 +12,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ScriptedServer _server = new();
-    private readonly ClientClock _clock = new();
+    private readonly ObservedTimeProvider _clock = new();
     private readonly CoordinationClient _client;
 
     public SaslExchangeTests() => _client = TestClient.From(

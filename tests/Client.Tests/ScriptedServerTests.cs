@@ -9,7 +9,7 @@ public sealed class ScriptedServerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    private readonly ClientClock _clock = new();
+    private readonly ObservedTimeProvider _clock = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -232,7 +232,7 @@ public sealed class ScriptedServerTests
             server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(500), _clock);
         Task authenticating = client.AuthenticateAsync(CoordinationCredential.Digest("u", "p"), Cancellation).AsTask();
 
-        await _clock.ElapseAsync(client.OperationTimeout);
+        await _clock.AdvanceToTimerAsync(client.OperationTimeout);
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => authenticating.WaitAsync(Hang.Limit, Cancellation));
 
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
@@ -250,7 +250,7 @@ public sealed class ScriptedServerTests
             var credential = CoordinationCredential.Digest("u", password);
             Task first = client.AuthenticateAsync(credential, Cancellation).AsTask();
             Task second = client.AuthenticateAsync(credential, Cancellation).AsTask();
-            await _clock.ElapseAsync(client.OperationTimeout, timers: 2);
+            await _clock.AdvanceToTimerAsync(client.OperationTimeout, timers: 2);
             await Assert.ThrowsAsync<ConnectionUnavailableException>(() => first.WaitAsync(Hang.Limit, Cancellation));
             await Assert.ThrowsAsync<ConnectionUnavailableException>(() => second.WaitAsync(Hang.Limit, Cancellation));
         }
@@ -382,7 +382,7 @@ public sealed class ScriptedServerTests
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         (RequestHeader first, _) = await peer.ReadRequestAsync();
         await peer.ReplyAsync(first.Xid, ErrorCode.ThrottledOp);
-        await _clock.ElapseAsync(TimeSpan.FromMilliseconds(100));
+        await _clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(100));
         (RequestHeader second, _) = await peer.ReadRequestAsync();
         await peer.ReplyAsync(second.Xid, new Create2Response("/made", SomeStat));
 

@@ -14,7 +14,7 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
     [Fact]
     public async Task Answer_that_arrives_after_the_attempt_timed_out_is_used()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         using var timedOut = new ManualResetEventSlim();
         var logger = new FakeLogger(line => SetIfUnreachable(line, timedOut));
         int lookups = 0;
@@ -88,7 +88,7 @@ public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
         public HostResolver Resolver => new(LookUp);
 
         /// <summary>The clock that advances while a lookup is silent.</summary>
-        public ClientClock Clock { get; } = new();
+        public ObservedTimeProvider Clock { get; } = new();
 
         public int Lookups => Volatile.Read(ref _lookups);
 

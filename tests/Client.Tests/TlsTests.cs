@@ -30,7 +30,7 @@ public sealed class TlsTests : TlsClientSetup
     {
         await using EmbeddedServer server = await StartAsync(SslProtocols.None);
         WriteClient("client.pem");
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient client = TestClient.Create(
             server.ConnectionString,
             options =>

@@ -6,7 +6,7 @@ namespace Coordination.Client.Tests;
 /// <summary>A write of which nobody can say whether it has taken effect is told as such, never as a refusal.</summary>
 public sealed class UnknownOutcomeTests
 {
-    private readonly ClientClock _clock = new();
+    private readonly ObservedTimeProvider _clock = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

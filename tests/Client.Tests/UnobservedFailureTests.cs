@@ -32,7 +32,7 @@ public sealed class UnobservedFailureTests
 
     private static async Task CloseDuringCreateAsync()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: clock, pauses: clock);
         Task creating = client.CreateAsync("/x", options: new() { SurviveLostReply = true }, cancellationToken: Cancellation).AsTask();

@@ -135,7 +135,7 @@ internal sealed class Site : IAsyncDisposable
     }
 
     // Servers that the caller provides may run in real time, and then need heartbeats.
-    private static TimeProvider ClockFor(EmbeddedServer? server) => server is null ? TimeProvider.System : new ClientClock();
+    private static TimeProvider ClockFor(EmbeddedServer? server) => server is null ? TimeProvider.System : new ObservedTimeProvider();
 
     private static void UseLongTimeouts(CoordinationOptions options) =>
         options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = Hang.Limit;

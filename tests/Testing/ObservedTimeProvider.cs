@@ -11,14 +11,14 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
 {
     private readonly ConcurrentDictionary<ObservedTimer, DateTimeOffset> _deadlines = new();
 
-    /// <summary>Waits until a timer is set to fire for the first time exactly this long from now.</summary>
-    public Task WaitForTimerAsync(TimeSpan dueTime) => Eventually.HoldsAsync(
-        () => _deadlines.Values.Contains(GetUtcNow() + dueTime), Hang.Limit, () => $"no timer is due in {dueTime}.");
+    /// <summary>Waits until a number of timers are set to fire for the first time exactly this long from now.</summary>
+    public Task WaitForTimerAsync(TimeSpan dueTime, int timers = 1) => Eventually.HoldsAsync(
+        () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers, Hang.Limit, () => $"no timer is due in {dueTime}.");
 
     /// <summary>Waits as <see cref="WaitForTimerAsync"/> does, then advances the clock to that timer.</summary>
-    public async Task AdvanceToTimerAsync(TimeSpan dueTime)
+    public async Task AdvanceToTimerAsync(TimeSpan dueTime, int timers = 1)
     {
-        await WaitForTimerAsync(dueTime);
+        await WaitForTimerAsync(dueTime, timers);
         Advance(dueTime);
     }
 
@@ -31,6 +31,23 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
         },
         Hang.Limit,
         () => $"expected that {what}.");
+
+    /// <summary>
+    /// Advances the clock in steps until a task completes, and then awaits the task. A busy machine takes more steps, so a step must be far
+    /// shorter than any timeout that should not fire.
+    /// </summary>
+    public async Task AdvanceUntilAsync(Task task, TimeSpan step)
+    {
+        await Eventually.HoldsAsync(Step, Hang.Limit, static () => "the task did not complete.");
+        await task;
+
+        bool Step()
+        {
+            if (!task.IsCompleted)
+                Advance(step);
+            return task.IsCompleted;
+        }
+    }
 
     /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)

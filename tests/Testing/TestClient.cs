@@ -39,5 +39,5 @@ public static class TestClient
         return builder;
     }
 
-    private static ClientTime TimeOf(TimeProvider? clock, TimeProvider? pauses) => new(clock ?? new ClientClock(), pauses ?? TimeProvider.System);
+    private static ClientTime TimeOf(TimeProvider? clock, TimeProvider? pauses) => new(clock ?? new ObservedTimeProvider(), pauses ?? TimeProvider.System);
 }

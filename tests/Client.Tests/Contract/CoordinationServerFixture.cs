@@ -26,7 +26,7 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     }
 
     /// <summary>A clock for a client of this server, or null if the server runs in real time and so needs heartbeats in real time.</summary>
-    public virtual ClientClock? NewClock() => null;
+    public virtual ObservedTimeProvider? NewClock() => null;
 
     /// <summary>Advances the server's clock. A server in real time ignores the call, so the test must wait for the effect in either case.</summary>
     public virtual void Advance(TimeSpan time)
@@ -34,11 +34,11 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     }
 
     /// <summary>A client of this server.</summary>
-    public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "", ClientClock? clock = null) =>
+    public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "", ObservedTimeProvider? clock = null) =>
         ClientOf(ConnectionString + chroot, options => options.SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(10), clock);
 
     /// <summary>A client of any address, such as a proxy's, with a clock that suits this server.</summary>
-    public CoordinationClient ClientOf(string connectionString, Action<CoordinationOptions>? configure = null, ClientClock? clock = null) =>
+    public CoordinationClient ClientOf(string connectionString, Action<CoordinationOptions>? configure = null, ObservedTimeProvider? clock = null) =>
         TestClient.Create(connectionString, configure, clock ?? NewClock() ?? TimeProvider.System);
 
     /// <summary>A client with its own services, and with a clock that suits this server.</summary>
@@ -54,7 +54,7 @@ public sealed class OurFixture : CoordinationServerFixture
 
     public override string ConnectionString => _server!.ConnectionString;
 
-    public override ClientClock NewClock() => new();
+    public override ObservedTimeProvider NewClock() => new();
 
     public override void Advance(TimeSpan time) => _clock.Advance(time);
 

@@ -14,7 +14,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(10);
 
     /// <summary>The clock of the clients whose time a test advances, or null for a server in real time.</summary>
-    private readonly ClientClock? _clock = server.NewClock();
+    private readonly ObservedTimeProvider? _clock = server.NewClock();
 
     private FaultProxy _proxy = null!;
     private CoordinationClient _client = null!;
@@ -293,7 +293,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     [Fact]
     public async Task A_call_without_a_connection_fails_in_time_and_says_what_was_tried()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient client = TestClient.Create(_proxy.ConnectionString, static o => o.OperationTimeout = ClientInternals.Instant, clock);
         _proxy.RefusesConnections = true;
         Task reading = client.TryGetAsync("/x", Cancellation).AsTask();
@@ -331,7 +331,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         await Eventually.HoldsAsync(async () => await server.CountWatchesAsync() == 0, Hang.Limit, () => "the server still holds watches");
     }
 
-    private async Task<CoordinationClient> ConnectAsync(TimeSpan sessionTimeout, ClientClock? clock = null)
+    private async Task<CoordinationClient> ConnectAsync(TimeSpan sessionTimeout, ObservedTimeProvider? clock = null)
     {
         var client = server.ClientOf(_proxy.ConnectionString, o => o.SessionTimeout = sessionTimeout, clock);
         await client.ConnectAsync(Cancellation);

@@ -134,14 +134,14 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     [Fact]
     public async Task A_session_that_somebody_relies_on_is_not_detached()
     {
-        ClientClock? clock = server.NewClock();
+        ObservedTimeProvider? clock = server.NewClock();
         await using CoordinationClient client = server.Connect(clock: clock);
         SessionInfo session = await client.ConnectAsync(Cancellation);
         using (client.HoldSession())
         {
             Task detaching = client.DetachAsync().AsTask();
             if (clock is not null)
-                await clock.ElapseAsync(TimeSpan.FromSeconds(2));
+                await clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(2));
             await Assert.ThrowsAsync<InvalidOperationException>(() => detaching);
         }
 

@@ -71,7 +71,7 @@ public abstract class SaslContract
     [Fact]
     public async Task Lost_session_is_closed_and_the_next_one_is_authenticated()
     {
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient client = NewClient(Alice, clock: clock);
         await client.CreateAsync(_root, options: new() { Kind = CreateKind.Ephemeral }, cancellationToken: Cancellation);
         long first = client.Session.Id;

@@ -2,6 +2,7 @@ using System.Net;
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -20,7 +21,7 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
     {
         LinuxOnly.Require();
         _ensemble ??= await EmbeddedEnsemble.StartAsync(
-            3, new EmbeddedEnsembleOptions { TickTime = TimeSpan.FromMilliseconds(100), SyncLimit = 50, LoggerFactory = _log }, Cancellation);
+            3, new EmbeddedEnsembleOptions { TimeProvider = new FakeTimeProvider(), LoggerFactory = _log }, Cancellation);
     }
 
     public override async Task<ICoordinationClient> ConnectAsync() => await ConnectAsync(null);
@@ -29,7 +30,7 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
     public async Task<CoordinationClient> ConnectAsync(EmbeddedMember? member)
     {
         await StartAsync();
-        var client = CoordinationClient.Create(
+        CoordinationClient client = Frozen.CreateClient(
             member?.ConnectionString ?? Ensemble.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(20));
         _clients.Add(client);
         await client.ConnectAsync(Cancellation);

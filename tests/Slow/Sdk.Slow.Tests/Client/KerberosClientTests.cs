@@ -83,7 +83,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
             + string.Join('\n', (await File.ReadAllLinesAsync(Kdc.ConfigurationFile, Cancellation)).TakeWhile(line => line != "[realms]")),
             Cancellation);
         using var environment = new NativeEnvironment([new("KRB5_CONFIG", files.Combine("krb5.conf"))]);
-        var clock = new ClientClock();
+        var clock = new ObservedTimeProvider();
         await using CoordinationClient client = NewClient(Login("bob", BobPassword), server: server.ConnectionString, clock: clock);
         await client.OperationsAsync(Cancellation);
         using Socket request = await silent.AcceptSocketAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
