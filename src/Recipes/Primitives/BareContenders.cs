@@ -4,11 +4,10 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Contenders whose names have no UUID, as DistributedLock requires. DistributedLock deletes an empty parent on release, which lets names
-/// repeat. So a name never identifies a znode: a marker in the data finds it after a lost reply, and a delete first checks that it is the
-/// same znode.
+/// Creates and deletes contenders whose names have no UUID, as DistributedLock requires. DistributedLock deletes an empty parent on
+/// release, so names can repeat and do not identify a znode. A marker in the data finds the znode after a lost reply, and a delete checks
+/// the czxid first.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
 internal sealed class BareContenders(RecipeContext context)
 {
     private const int MostAttempts = 5;
@@ -16,12 +15,10 @@ internal sealed class BareContenders(RecipeContext context)
     private static readonly CreateOptions Placeholder = new() { Kind = CreateKind.EphemeralSequential, SurviveLostReply = true };
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
-    /// <summary>Creates a contender. If this throws, no znode stays behind.</summary>
-    /// <param name="path">The path without the number.</param>
-    /// <param name="data">The data; ends with a mark that no other contender has.</param>
-    /// <param name="options">The options of the create.</param>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>The znode.</returns>
+    /// <summary>
+    /// Creates a contender. The path excludes the sequence number, and the data must end with a unique marker. If this throws, any znode
+    /// that it created is deleted in the background.
+    /// </summary>
     public async Task<Znode> CreateAsync(ZnodePath path, ReadOnlyMemory<byte> data, CreateOptions options, CancellationToken cancellationToken)
     {
         await Departures.WaitAsync(context.Client, path.Parent, cancellationToken);
@@ -37,7 +34,7 @@ internal sealed class BareContenders(RecipeContext context)
                         if (found.Stat.EphemeralOwner == context.Client.Session.Id)
                             return found;
 
-                        // It belongs to a session that is dying; adopting it would mean to lose it soon.
+                        // The znode belongs to an earlier session and will be deleted with it, so it cannot be used.
                         _ = LeaveAsync(DeleteAsync(found.Path, found.Stat.Czxid));
                     }
 
@@ -49,7 +46,7 @@ internal sealed class BareContenders(RecipeContext context)
                     }
                     catch (CoordinationException e) when (e is ConnectionUnavailableException || Patience.IsRefusal(e))
                     {
-                        // It was never sent, or refused, and there is nothing to look for when the servers are back.
+                        // The create was rejected or never sent, so this attempt left no znode to search for.
                         mayExist = mayExistAlready;
                         throw;
                     }
@@ -62,7 +59,7 @@ internal sealed class BareContenders(RecipeContext context)
                 }
                 catch (OutcomeUnknownException) when (attempt < MostAttempts)
                 {
-                    // Looks for its znode before it creates again.
+                    // The next attempt searches for the znode before it repeats the create.
                 }
             }
         }
@@ -73,10 +70,10 @@ internal sealed class BareContenders(RecipeContext context)
         }
     }
 
-    /// <summary>Deletes a very znode, and goes on until it is known to be gone.</summary>
-    /// <param name="path">Its path, which may be another one's by now.</param>
-    /// <param name="czxid">The transaction that created it.</param>
-    /// <returns>Fails when the servers take no writes for the time being; it goes on all the same.</returns>
+    /// <summary>
+    /// Deletes the znode with the given czxid, whose path may have been reused, and retries until it is gone. If the servers reject writes,
+    /// the task fails and the retries continue in the background.
+    /// </summary>
     public Task DeleteAsync(ZnodePath path, long czxid) =>
         Departures.NoteAsync(context.Client, path.Parent, PersistAsync(() => DeleteOnceAsync(path, czxid)));
 
@@ -97,7 +94,7 @@ internal sealed class BareContenders(RecipeContext context)
     {
         await context.Client.SyncAsync(path, CancellationToken.None);
 
-        // Once the session has ended the name may be another one's: what was meant for this session must not go out on the next one.
+        // The path can be reused after this session ends, so the delete must not be sent in a later session.
         CancellationToken lost = context.Client.Session.Lost;
         if (await context.Client.ExistsAsync(path, CancellationToken.None) is { } stat && stat.Czxid == czxid)
             await context.Client.DeleteAsync(path, expectedVersion: null, options: null, lost);
@@ -115,7 +112,7 @@ internal sealed class BareContenders(RecipeContext context)
     /// <summary>Finds a znode by the marker at the end of its data. A release request prepends its text, so the marker survives.</summary>
     private async Task<Znode?> FindAsync(ZnodePath path, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
-        // The child list is a local read of a server that may lag behind the one that took the create.
+        // Sync first, because the connected server may lag behind the one that received the create.
         await context.Client.SyncAsync(path.Parent, cancellationToken);
         foreach (string name in await context.Client.NamesAsync(path.Parent, cancellationToken))
         {

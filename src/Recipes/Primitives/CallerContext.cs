@@ -3,13 +3,12 @@ using System.Runtime.CompilerServices;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Leaves the caller's synchronization context and task scheduler: <c>await CallerContext.Leave();</c> as the first line of a public
-/// member, after which no continuation inside the library can need the caller's thread.
+/// Leaves the caller's synchronization context and task scheduler. A public member starts with <c>await CallerContext.Leave();</c> so that
+/// no continuation in the library needs the caller's thread.
 /// </summary>
 internal static class CallerContext
 {
-    /// <summary>Continues at once where there is nothing to leave, otherwise on the pool.</summary>
-    /// <returns>What to await.</returns>
+    /// <summary>Continues on the thread pool, or synchronously if the caller has no context or custom scheduler.</summary>
     public static LeaveAwaitable Leave() => default;
 
     /// <summary>See <see cref="Leave"/>.</summary>

@@ -3,14 +3,12 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Children of paths that come and go.</summary>
+/// <summary>Lists the children of a parent that may not exist.</summary>
 internal static class ChildNames
 {
-    /// <summary>Lists children.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="path">The parent.</param>
-    /// <param name="cancellationToken">Abandons the wait.</param>
-    /// <returns>Their names in ordinal order; none if the parent is absent, for a container goes with its last child.</returns>
+    /// <summary>
+    /// Returns the names in ordinal order. A missing parent counts as empty, because the server deletes empty containers.
+    /// </summary>
     public static async ValueTask<IReadOnlyList<string>> NamesAsync(
         this ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {

@@ -3,11 +3,9 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Decides how long a dispose waits for the server to delete a znode. Normally that is until the session is lost. While the host stops it
-/// is two seconds for all recipes of the client together, because process managers kill a host that stops slowly.
+/// Limits how long a dispose waits for the server to delete a znode. It normally waits until the session is lost. During host shutdown, all
+/// recipes of the client share a limit of two seconds, because process managers kill a host that stops slowly.
 /// </summary>
-/// <param name="client">The client.</param>
-/// <param name="time">The clock.</param>
 internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
 {
     private static readonly TimeSpan AtShutdown = TimeSpan.FromSeconds(2);
@@ -18,15 +16,10 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
     /// <summary>Shortens the current waits and all later ones.</summary>
     public void BeginShutdown() => _stopping.TrySetResult();
 
-    /// <summary>Waits for a cleanup in the current session.</summary>
-    /// <param name="cleanup">The cleanup, which continues in the background if the wait ends first.</param>
-    /// <returns>A task that never fails.</returns>
+    /// <summary>Waits for a cleanup, at most until the current session is lost. Never fails.</summary>
     public Task WaitAsync(Task cleanup) => WaitAsync(cleanup, client.Session.Lost);
 
-    /// <summary>Waits for a cleanup.</summary>
-    /// <param name="cleanup">The cleanup, which continues in the background if the wait ends first.</param>
-    /// <param name="giveUp">Ends the wait.</param>
-    /// <returns>A task that never fails.</returns>
+    /// <summary>Waits for a cleanup and never fails. If the wait ends first, the cleanup continues in the background.</summary>
     public async Task WaitAsync(Task cleanup, CancellationToken giveUp)
     {
         Task wait = ObserveAsync(cleanup, giveUp);

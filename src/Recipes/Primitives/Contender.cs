@@ -4,47 +4,41 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>One znode in a queue.</summary>
-/// <param name="Path">Its path.</param>
-/// <param name="Sequence">Its number.</param>
-/// <param name="Czxid">The transaction that created it; of a reader that a writer has become, the one that created the writer.</param>
+/// <param name="Path">The znode's path.</param>
+/// <param name="Sequence">The sequence number in its name.</param>
+/// <param name="Czxid">The zxid of its create. A reader that was downgraded from a writer keeps the writer's czxid.</param>
 /// <param name="Owner">The session that owns it.</param>
-/// <param name="Data">What it says about its owner.</param>
+/// <param name="Data">The znode's data, which identifies its owner.</param>
 internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long Owner, ReadOnlyMemory<byte> Data)
 {
-    /// <summary>Its place among the contenders of the same client, or null if it takes no part in that queue.</summary>
+    /// <summary>The contender's entry in its client's local queue, or null if it does not use one.</summary>
     public LocalWaiter? Waiter { get; init; }
 }
 
-/// <summary>A contender that has just entered its queue.</summary>
-/// <param name="Contender">The contender.</param>
-/// <param name="Look">The queue as it was then; null if it could not be read.</param>
+/// <summary>A newly created contender and its position. <c>Look</c> is null if the queue was not listed with the create.</summary>
 internal readonly record struct QueueArrival(Contender Contender, QueueLook? Look);
 
 /// <summary>
-/// What a contender remembers of a look at its queue. It may wait for long, and beside many others: if each kept the names of all, their
-/// number would grow with its square.
+/// The part of a queue listing that a waiter keeps. If every waiter kept all names, memory use would be quadratic in the queue's length.
 /// </summary>
-/// <param name="Place">Where it stood.</param>
-/// <param name="First">The first in the queue; null if there was none.</param>
-/// <param name="ChangedBy">The last transaction that had changed the queue.</param>
+/// <param name="Place">The contender's position.</param>
+/// <param name="First">The name of the first contender, or null if there was none.</param>
+/// <param name="ChangedBy">The zxid of the last change to the queue.</param>
 /// <param name="Unverified">The blockers to check before waiting, because they may be nested locks.</param>
 internal readonly record struct QueueLook(ContenderPlace Place, string? First, long ChangedBy, IReadOnlyList<string> Unverified);
 
-/// <summary>A contender as <c>InspectAsync</c> and <c>GetParticipantsAsync</c> see it, the first in the queue first.</summary>
-/// <param name="Path">Its path.</param>
-/// <param name="Text">Its data as UTF-8.</param>
-/// <param name="Stat">What the server knows about it.</param>
-/// <param name="Mode">Whether others may hold beside it.</param>
-/// <param name="Holds">Whether it holds.</param>
+/// <summary>
+/// A contender as reported by <c>InspectAsync</c> and <c>GetParticipantsAsync</c>. <c>Text</c> is its data, decoded as UTF-8.
+/// </summary>
 internal sealed record ContenderView(ZnodePath Path, string Text, ZnodeStat Stat, LockMode Mode, bool Holds);
 
-/// <summary>Where a contender stands.</summary>
+/// <summary>The outcome of a contender's wait.</summary>
 internal enum Turn
 {
-    /// <summary>Its turn has come, and its znode belongs to the present session.</summary>
+    /// <summary>The contender is no longer blocked, and its znode belongs to the current session.</summary>
     First,
 
-    /// <summary>Waiting for an earlier contender.</summary>
+    /// <summary>An earlier contender still blocks it.</summary>
     Behind,
 
     /// <summary>Its znode is gone or belongs to a session that has ended.</summary>

@@ -4,34 +4,28 @@ using System.Text;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// What a contender's znode says about its owner. If its acquisition is traced, the W3C <c>traceparent</c> follows after a space, by which
-/// the traces of those who wait find the one they wait for. Other clients take the data for a diagnostic text.
+/// The owner's identity in a contender's data. A traced acquisition appends a space and its W3C <c>traceparent</c>, so that a waiter's
+/// trace can link to the holder's. Other clients treat the data as diagnostic text.
 /// </summary>
-/// <param name="text">Host and process, or what the options say.</param>
-/// <param name="traced">False where the data is more than a diagnostic text: the id of an election's participant.</param>
+/// <param name="text">The identity from the options, or by default the host and process.</param>
+/// <param name="traced">False if the data must stay exact, as the id of an election participant must.</param>
 internal sealed class ContenderIdentity(string text, bool traced = true)
 {
     private const string MarkPrefix = "_c_";
 
     private readonly byte[] _plain = Encoding.UTF8.GetBytes(text);
 
-    /// <summary>The data of the znode; never null, on which Java peers fail.</summary>
-    /// <param name="activity">The span of the acquisition, if it is traced.</param>
-    /// <returns>The bytes.</returns>
+    /// <summary>Returns the znode's data for an acquisition's span. It is never null, because Java clients fail on null data.</summary>
     public ReadOnlyMemory<byte> Data(Activity? activity) =>
         traced && activity is { IdFormat: ActivityIdFormat.W3C, Recorded: true, Id: { } id }
             ? Encoding.UTF8.GetBytes($"{text} {id}")
             : _plain;
 
-    /// <summary>Adds a mark by which a contender is known whose name says nothing.</summary>
-    /// <param name="data">The data.</param>
-    /// <returns>Data that no other contender has.</returns>
+    /// <summary>Appends a unique marker, which identifies a contender that has no UUID in its name.</summary>
     public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> data) =>
         (byte[])[.. data.Span, .. Encoding.UTF8.GetBytes($" {MarkPrefix}{Guid.NewGuid():D}")];
 
-    /// <summary>Takes the data of a contender apart.</summary>
-    /// <param name="text">The data as UTF-8.</param>
-    /// <returns>The owner, and the trace or null.</returns>
+    /// <summary>Parses a contender's data into the owner's identity and the <c>traceparent</c>, if there is one.</summary>
     public static (string Identity, string? TraceParent) Read(string text)
     {
         int mark = text.LastIndexOf(' ' + MarkPrefix, StringComparison.Ordinal);

@@ -8,32 +8,25 @@ namespace Coordination.Recipes;
 /// A queue of ephemeral sequential znodes under one path, in Curator's layout. The first contender is the holder. Each of the others
 /// waits only for the nearest contender that blocks it: in the process if that belongs to the same client, and otherwise with a watch.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The parent; created as a container when the first contender enters.</param>
-/// <param name="rules">What the queue goes by.</param>
-/// <param name="kind">As what to enter.</param>
 internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
     private readonly ZnodePath _unnumbered = path / kind.BaseName;
 
-    /// <summary>A queue of one kind of contenders.</summary>
-    /// <param name="context">What recipes work with.</param>
-    /// <param name="path">The parent.</param>
-    /// <param name="rules">What the queue goes by; its first kind is entered as.</param>
+    /// <summary>Creates a queue whose contenders are of the first kind in the rules.</summary>
     public ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules)
         : this(context, path, rules, rules.Kinds[0])
     {
     }
 
-    /// <summary>The parent.</summary>
+    /// <summary>The parent of the contenders. It is created as a container when the first contender enters.</summary>
     public ZnodePath Path { get; } = path;
 
     /// <summary>The path under which the client deletes the empty parents that it created. Null leaves them to the server.</summary>
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
-    /// <summary>Whether names are a number and nothing more, and may return.</summary>
+    /// <summary>Whether names have no UUID, so that they can be reused.</summary>
     public bool BareNames => rules.BareNames;
 
     /// <summary>Operations for callers that are not in the queue.</summary>
@@ -42,14 +35,14 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>Finds the positions of this queue's contenders.</summary>
     public QueueObserver Observer { get; } = new(context, path, rules, kind);
 
-    /// <summary>As what contenders enter.</summary>
+    /// <summary>The kind of contender that this queue creates.</summary>
     public ContenderKind Kind { get; } = kind;
 
     /// <summary>
     /// Creates a contender. If this throws, no znode stays behind. If the lock may be free, the queue is listed in the same round trip.
     /// </summary>
-    /// <param name="data">The contender's data; Java peers fail on null, so it is at worst empty.</param>
-    /// <param name="cancellationToken">Cancels.</param>
+    /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
+    /// <param name="cancellationToken">Cancels the create.</param>
     /// <returns>The contender, and the queue if it could be read.</returns>
     public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
@@ -86,7 +79,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         }
         catch (ZnodeExistsException)
         {
-            // The name carries an id of its own, so no other znode can have it: this is how our server says that there are no more numbers.
+            // The name contains a UUID, so it cannot collide. A Coordination server reports an exhausted counter with this error.
             throw new SequenceExhaustedException(Path);
         }
         finally
@@ -100,11 +93,6 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// Waits until it is the contender's turn or the contender is gone. A lost connection does not end the wait: the session may survive
     /// it.
     /// </summary>
-    /// <param name="arrival">Whose turn.</param>
-    /// <param name="limit">The timeout.</param>
-    /// <param name="acquisition">Is told who is waited for.</param>
-    /// <param name="cancellationToken">Cancels the wait and removes its watch.</param>
-    /// <returns>Where it stands.</returns>
     public async Task<Turn> WaitForTurnAsync(
         QueueArrival arrival, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
     {
@@ -147,7 +135,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
             }
             catch (Exception e) when (e is ZnodeNotFoundException or SessionLostException)
             {
-                // The parent has gone, and the contender with it; or the session has, and the contender goes with it.
+                // The contender's znode was deleted with its parent, or will be deleted with its session.
                 return Turn.Gone;
             }
             catch (Exception e) when (limit.Retries(e))
@@ -158,9 +146,9 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         }
     }
 
-    /// <summary>Deletes a contender and waits for it. Never throws: what could not be confirmed goes on in the client.</summary>
-    /// <param name="contender">Who leaves.</param>
-    /// <returns>A task.</returns>
+    /// <summary>
+    /// Deletes a contender and waits for the result. Never throws: the client retries an unconfirmed delete in the background.
+    /// </summary>
     public Task LeaveAsync(Contender contender)
     {
         // The next waiter sends its reads after the delete, without waiting for the response.
@@ -169,23 +157,20 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         return deleting;
     }
 
-    /// <summary>Deletes a contender without waiting: after a cancellation, a timeout, a failure.</summary>
-    /// <param name="contender">Who leaves.</param>
+    /// <summary>Deletes a contender without waiting. Used after a cancellation, a timeout or a failure.</summary>
     public void Abandon(Contender contender) => _ = LeaveAsync(contender);
 
     /// <summary>Whether the contender belongs to the current session and that session is not lost. Ownership requires both.</summary>
-    /// <param name="contender">A contender.</param>
-    /// <returns>Whether it does.</returns>
     public bool IsOwned(Contender contender)
     {
         SessionInfo session = context.Client.Session;
         return session.Id == contender.Owner && !session.Lost.IsCancellationRequested;
     }
 
-    /// <summary>Whether the znode known to have a contender's name is the contender's. A name with an id in it says so by itself.</summary>
-    /// <param name="contender">A contender.</param>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>Whether it is.</returns>
+    /// <summary>
+    /// Whether the znode at the contender's path, which the caller has seen, is the contender's own. A UUID in the name proves that.
+    /// Otherwise the czxid must match.
+    /// </summary>
     public async ValueTask<bool> StandsAsync(Contender contender, CancellationToken cancellationToken) =>
         !BareNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
 

@@ -5,12 +5,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Tells contenders from the znodes of nested locks. The lock <c>file/block-0000000000</c> is a child of the lock <c>file</c> and is named
-/// like a contender, but it is not ephemeral. Use one reader for one call.
+/// Distinguishes contenders from the znodes of nested locks. The lock <c>file/block-0000000000</c> is a child of the lock <c>file</c> and
+/// is named like a contender, but it is not ephemeral. Create a new reader for each call.
 /// </summary>
-/// <param name="client">The client.</param>
-/// <param name="path">The parent of the contenders.</param>
-/// <param name="rules">What the queue goes by.</param>
 internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path, QueueRules rules)
 {
     private const int KazooPrefixLength = 32;
@@ -24,14 +21,10 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
     public bool FoundNested => _nested is not null;
 
     /// <summary>Parses the children, without those that are known to be nested locks.</summary>
-    /// <param name="names">The children.</param>
-    /// <returns>The queue.</returns>
     public QueueSnapshot Read(IReadOnlyList<string> names) =>
         new(_nested is { } nested ? [.. names.Where(name => !nested.Contains(name))] : names, rules);
 
     /// <summary>Lists the children and checks every one that is named like a contender.</summary>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>The queue.</returns>
     public async Task<QueueSnapshot> ListAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<string> names = await client.NamesAsync(path, cancellationToken);
@@ -40,8 +33,6 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
     }
 
     /// <summary>Reads the stats of children, and remembers which of them are nested locks.</summary>
-    /// <param name="names">The children.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>Whether all of them are contenders and still exist.</returns>
     public async Task<bool> CheckAsync(IReadOnlyList<string> names, CancellationToken cancellationToken)
     {
@@ -57,10 +48,10 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
         return Array.TrueForAll(results, static result => result == true);
     }
 
-    /// <summary>Whether a child that is named like a contender is one.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="stat">Its stat.</param>
-    /// <returns>Whether it is ephemeral, or is kazoo's optional persistent contender, which never has children.</returns>
+    /// <summary>
+    /// Whether a child with a contender's name is a contender: it is ephemeral, or it is kazoo's optional persistent contender, which never
+    /// has children.
+    /// </summary>
     public bool IsContender(string name, in ZnodeStat stat) => stat.EphemeralOwner != 0 || (stat.Cversion == 0 && IsKazooName(name));
 
     private bool IsKazooName(string name) => name.Length > KazooPrefixLength + SequenceLength

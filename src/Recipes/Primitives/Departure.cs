@@ -3,14 +3,12 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Waits for a znode to go whose name may be back at once.</summary>
+/// <summary>Waits until a znode is deleted, even if its path is reused immediately.</summary>
 internal static class Departure
 {
-    /// <summary>Waits until a znode is gone that is known to be there: a server that has too much to do does not end the watch over it.</summary>
-    /// <param name="context">The client and the clock.</param>
-    /// <param name="path">The znode.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A task.</returns>
+    /// <summary>
+    /// Waits until a znode that is known to exist is deleted. Throttled reads are retried, so overload does not end the wait.
+    /// </summary>
     public static async Task WaitUntilLostAsync(this RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
     {
         while (true)
@@ -27,22 +25,17 @@ internal static class Departure
         }
     }
 
-    /// <summary>Waits until a very znode is gone, also if another one has its name by now.</summary>
-    /// <param name="context">The client and the clock.</param>
-    /// <param name="path">The name.</param>
-    /// <param name="isMeant">Whether the znode found under it is the one waited for.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Waits until the znode that <c>isMeant</c> accepts is deleted, even if another znode already has its path.</summary>
     public static async Task WaitUntilGoneAsync(
         this RecipeContext context, ZnodePath path, Func<ZnodeStat, bool> isMeant, CancellationToken cancellationToken)
     {
-        // Otherwise the second look may come before the first one of the wait.
+        // Connect first. Otherwise the check below could be sent before the wait's first read.
         await context.Client.ConnectAsync(cancellationToken);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task deleted = context.WaitUntilLostAsync(path, over.Token);
         try
         {
-            // Asked behind the first look of the wait, which notices by itself whatever comes after that.
+            // This check follows the wait's first read, and the wait detects any deletion after that read.
             if (await context.Client.ExistsAsync(path, cancellationToken) is { } stat && isMeant(stat))
                 await deleted;
         }

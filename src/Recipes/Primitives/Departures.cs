@@ -13,11 +13,7 @@ internal static class Departures
 {
     private static readonly ConditionalWeakTable<ICoordinationClient, ConcurrentDictionary<Task, ZnodePath>> UnderWay = [];
 
-    /// <summary>Keeps a removal in mind until it has ended.</summary>
-    /// <param name="client">Whose contender.</param>
-    /// <param name="queue">Its parent.</param>
-    /// <param name="removal">The removal.</param>
-    /// <returns>Ends as the removal does.</returns>
+    /// <summary>Tracks a removal from a queue until it ends. The returned task has the removal's outcome.</summary>
     public static async Task NoteAsync(ICoordinationClient client, ZnodePath queue, Task removal)
     {
         ConcurrentDictionary<Task, ZnodePath> removals = UnderWay.GetOrCreateValue(client);
@@ -33,11 +29,7 @@ internal static class Departures
     }
 
     /// <summary>Waits for the pending removals from a queue, or until the session is lost.</summary>
-    /// <param name="client">Whose contenders.</param>
-    /// <param name="queue">Their parent.</param>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>A task.</returns>
-    /// <exception cref="ConnectionUnavailableException">There are some, and no connection.</exception>
+    /// <exception cref="ConnectionUnavailableException">Removals are pending and the client cannot connect.</exception>
     public static async Task WaitAsync(ICoordinationClient client, ZnodePath queue, CancellationToken cancellationToken)
     {
         Task[] removals = [.. UnderWay.GetOrCreateValue(client).Where(pair => pair.Value == queue).Select(static pair => pair.Key)];

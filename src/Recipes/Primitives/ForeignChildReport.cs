@@ -8,8 +8,6 @@ namespace Coordination.Recipes;
 /// Warns once per path about children that are neither contenders nor nested locks, such as those of a library with another naming. The
 /// check runs in the background on a sample, so that a path with thousands of nested locks is no slower to acquire.
 /// </summary>
-/// <param name="client">The client.</param>
-/// <param name="logger">The log.</param>
 internal sealed class ForeignChildReport(ICoordinationClient client, ILogger logger)
 {
     private const int SampleSize = 8;
@@ -18,9 +16,7 @@ internal sealed class ForeignChildReport(ICoordinationClient client, ILogger log
     private readonly Lock _gate = new();
     private readonly HashSet<(ZnodePath Path, string? Child)> _handled = [];
 
-    /// <summary>Starts a check of children that were not checked before.</summary>
-    /// <param name="path">The recipe's path.</param>
-    /// <param name="names">Its children that are not named like its contenders.</param>
+    /// <summary>Starts a check of the children that are not named like contenders, skipping those that were checked before.</summary>
     public void Check(ZnodePath path, IReadOnlyList<string> names)
     {
         if (!logger.IsEnabled(LogLevel.Warning))
@@ -34,7 +30,7 @@ internal sealed class ForeignChildReport(ICoordinationClient client, ILogger log
             if (_handled.Count > MostRemembered)
                 _handled.Clear();
 
-            // The contenders of other libraries come first: they end in a sequence number.
+            // Sample names that end in a sequence number first, because they may be contenders of other libraries.
             sample = [.. names.Where(IsNumbered).Concat(names).Where(name => _handled.Add((path, name))).Take(SampleSize)];
         }
 

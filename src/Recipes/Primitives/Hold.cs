@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// A contender at the head of its queue. Owns the declaration <see cref="ICoordinationClient.HoldSession"/>, which is in force from
-/// before the contender was created until it is gone: only then does the session's deadline mean anything.
+/// Ownership of a lock or leadership by a contender at the front of its queue. It owns a <see cref="ICoordinationClient.HoldSession"/>
+/// handle from before the contender's create until its delete, because the session deadline is reliable only while such a handle exists.
 /// </summary>
 internal sealed class Hold : IFenced, IAsyncDisposable
 {
@@ -14,8 +14,8 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private const int Lost = 1;
     private const int Released = 2;
 
-    // Most holds are over before that, and are spared a request, its answer and an event. The runtime wakes its pool when the first timer is
-    // due, even if that is gone by then, and the pool spins for half a millisecond: so not too often.
+    // Most locks are released within this delay, which saves a request, its response and an event. A shorter delay would cost CPU: when the
+    // earliest timer is due, the runtime wakes the thread pool even if that timer was disposed, and the pool spins for half a millisecond.
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly RecipeContext _context;
@@ -52,13 +52,15 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         Contender = contender;
     }
 
-    /// <summary>The znode that stands for the hold.</summary>
+    /// <summary>The holder's znode.</summary>
     public Contender Contender { get; }
 
-    /// <summary>Null where the name may be another one's by now: a transaction that checks it would prove nothing.</summary>
+    /// <summary>
+    /// The holder's path, or null if names can be reused, because a transaction's check of the path would then prove nothing.
+    /// </summary>
     public ZnodePath? HolderPath => _queue.BareNames ? (ZnodePath?)null : Contender.Path;
 
-    /// <summary>Taken once, so that it outlives everything; the source behind it is never disposed.</summary>
+    /// <summary>Canceled when ownership is lost. Its source is never disposed, so the token stays usable after the release.</summary>
     public CancellationToken HandleLostToken { get; }
 
     /// <summary>Canceled when a client requests the release. See <see cref="ReleaseRequest"/>.</summary>
@@ -68,23 +70,19 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public TimeSpan SafeFor => Volatile.Read(ref _state) == Held ? _session.SafeFor : TimeSpan.Zero;
 
-    /// <summary>Whether the hold stands, as far as this process can know.</summary>
+    /// <summary>Whether ownership is still valid, as far as this process knows.</summary>
     public bool IsHeld => Volatile.Read(ref _state) == Held && !_session.Lost.IsCancellationRequested;
 
-    /// <summary>Whether it was given up while it stood.</summary>
+    /// <summary>Whether ownership ended with a release, before any loss.</summary>
     public bool IsReleased => Volatile.Read(ref _state) == Released;
 
     /// <summary>Completes when the hold has ended: true if it was lost, false if it was released.</summary>
     public Task<bool> Ended => _ended.Task;
 
-    /// <summary>Begins a hold for a contender found first.</summary>
-    /// <param name="context">What recipes work with.</param>
-    /// <param name="queue">The queue.</param>
-    /// <param name="contender">The contender.</param>
-    /// <param name="policy">When to presume it lost.</param>
-    /// <param name="recipe">The name in metrics.</param>
-    /// <param name="sessionKept">The declaration made before the contender was created. Taken over if a hold is returned.</param>
-    /// <returns>Null if the contender's session is not the present one any more.</returns>
+    /// <summary>
+    /// Takes ownership for a contender that is no longer blocked, or returns null if its session is lost or no longer current. The result
+    /// owns <c>sessionKept</c>, which the caller must have obtained before it created the contender.
+    /// </summary>
     public static Hold? TryBegin(
         RecipeContext context, ContenderQueue queue, Contender contender, HoldPolicy policy, string recipe, IDisposable sessionKept)
     {
@@ -118,10 +116,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     }
 
     /// <summary>
-    /// Cancels a source of the caller together with <see cref="HandleLostToken"/>, and at the session's end at the same moment.
+    /// Cancels the caller's source with <see cref="HandleLostToken"/>. If the session is lost, both are canceled at the same time.
     /// </summary>
-    /// <param name="source">The source; its own callbacks run on the pool.</param>
-    /// <returns>Dispose it to let the source live on.</returns>
+    /// <param name="source">The source to cancel. Its callbacks run on the thread pool.</param>
+    /// <returns>A registration. Dispose it to unlink the source.</returns>
     public IDisposable CancelWhenLost(CancellationTokenSource source)
     {
         IDisposable withSession = _session.CancelWhenLost(source);
@@ -136,8 +134,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         });
     }
 
-    /// <summary>Gives the hold up. Never throws; every call returns the same task.</summary>
-    /// <returns>Completes when the znode is gone, at the latest when its session is lost: its delete then goes on in the background.</returns>
+    /// <summary>Releases ownership. Never throws, and every call returns the same task.</summary>
+    /// <returns>
+    /// A task that completes when the znode is deleted, or when the session is lost and the delete continues in the background.
+    /// </returns>
     public Task ReleaseAsync()
     {
         lock (_gate)
@@ -146,7 +146,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public ValueTask DisposeAsync() => new(ReleaseAsync());
 
-    /// <summary>Whether the contender's znode is there; null if a quorum does not say.</summary>
+    /// <summary>Whether the contender's znode exists, or null if the quorum check is inconclusive.</summary>
     private async Task<bool?> StandsAsync(CancellationToken cancellationToken)
     {
         try
@@ -158,10 +158,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
         catch (Exception e) when (Patience.IsRefusal(e))
         {
-            // Servers whose disk is full take no transaction for this. They ask a quorum for a sync too, and that takes no room.
+            // Servers with a full disk reject the transaction. A sync also consults a quorum and needs no disk space.
             await _context.Client.SyncAsync(Contender.Path, cancellationToken);
 
-            // A reader that a writer has become was not created by the transaction it is known by: its name alone says whose it is.
+            // A downgraded reader keeps the writer's czxid, so a znode with a UUID in its name is identified by name alone.
             return await _context.Client.ExistsAsync(Contender.Path, cancellationToken) is { } stat
                 && (!_queue.BareNames || stat.Czxid == Contender.Czxid);
         }
@@ -188,7 +188,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
         finally
         {
-            // Not before: the delete ends the watch by its event, which costs neither a request nor an exception.
+            // Cancel the watch only now. The delete event normally ends it first, which avoids a request and an exception.
             if (Volatile.Read(ref _isWatching))
                 _ = _watch.CancelAsync();
             _sessionKept.Dispose();
@@ -197,7 +197,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     private void Start(HoldPolicy policy)
     {
-        // The token first, by the client's own thread; the bookkeeping follows when the pool has time.
+        // The client's own thread cancels the token, so a busy thread pool delays only the bookkeeping.
         _lostWithSession = _session.CancelWhenLost(_lost);
         _onSessionLost = _session.Lost.UnsafeRegister(static hold => ((Hold)hold!).Lose(HoldLoss.Session), this);
         if (policy == HoldPolicy.Standard)
@@ -219,7 +219,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
 
-        // Either this sees the release, or the release sees this and ends it.
+        // Either this method sees the release, or the release sees the flag and cancels the watch.
         Interlocked.Exchange(ref _isWatching, true);
         if (Volatile.Read(ref _state) != Held)
             return;
@@ -242,7 +242,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
     }
 
-    /// <summary>Whatever passes is waited for: a refused read must not end the watch over the hold.</summary>
+    /// <summary>Retries transient errors, because a failed read must not end the watch on the holder's znode.</summary>
     private async Task WaitUntilGoneAsync()
     {
         while (true)
@@ -264,7 +264,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         if (Interlocked.CompareExchange(ref _state, Lost, Held) != Held)
             return;
 
-        // CancelAsync sets the token at once and runs the user's callbacks on the pool, never on the thread of the client.
+        // CancelAsync cancels the token immediately and runs user callbacks on the thread pool, never on the client's thread.
         _ = _lost.CancelAsync();
         _ended.TrySetResult(true);
         _context.Metrics.Lost(_recipe, cause);

@@ -16,7 +16,7 @@ public enum HoldPolicy
 /// <summary>Why a hold was lost.</summary>
 internal enum HoldLoss
 {
-    /// <summary>The session ended or must be presumed to have.</summary>
+    /// <summary>The session ended or is presumed lost.</summary>
     Session,
 
     /// <summary>The znode was deleted, or the session was ended externally.</summary>

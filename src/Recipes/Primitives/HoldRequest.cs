@@ -3,26 +3,20 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// One attempt to get a hold: enter, wait for the turn, enter again if the session was lost meanwhile. Whatever way it ends without a
-/// hold (timeout, cancellation, failure), its contender is deleted.
+/// One attempt to acquire ownership. It enters the queue and waits, and enters again if the session is lost meanwhile. After a timeout,
+/// cancellation or failure, it deletes its contender.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="queue">The queue.</param>
-/// <param name="recipe">The name in metrics.</param>
-/// <param name="identity">What the contender says about its owner.</param>
-/// <param name="policy">When to presume the hold lost.</param>
 internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, string recipe, ContenderIdentity identity, HoldPolicy policy)
 {
     private const int EntriesInARow = 5;
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The queue.</summary>
     public ContenderQueue Queue { get; } = queue;
 
-    /// <summary>Runs the attempt, measured and traced.</summary>
-    /// <param name="timeout">Zero for one look, infinite for as long as it takes.</param>
+    /// <summary>Runs the attempt with its own metrics and span.</summary>
+    /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
-    /// <param name="cancellationToken">Cancels.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>The hold, or null after the timeout.</returns>
     public async Task<Hold?> RunAsync(TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken)
     {
@@ -36,12 +30,12 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             cancellationToken));
     }
 
-    /// <summary>Runs the attempt as a part of something greater.</summary>
-    /// <param name="acquisition">What it is measured and traced as.</param>
+    /// <summary>Runs the attempt as one step of a larger acquisition.</summary>
+    /// <param name="acquisition">The metrics and span of the whole acquisition.</param>
     /// <param name="limit">The timeout of the whole acquisition.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
     /// <param name="mayReturn">Whether the caller has already queued for this acquisition, so that an outage does not end its wait.</param>
-    /// <param name="cancellationToken">Cancels.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>The hold, or null after the timeout.</returns>
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)
@@ -129,7 +123,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    /// <summary>Whatever happens to the news, the wait goes on.</summary>
+    /// <summary>Reports the queue position. Errors are only logged, because they must not end the wait for the lock.</summary>
     private async Task FollowPositionAsync(Contender contender, IProgress<int> position, CancellationToken cancellationToken)
     {
         try

@@ -4,18 +4,13 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Observables for code that awaits.</summary>
+/// <summary>Adapts observables for asynchronous code.</summary>
 internal static class ObservableReading
 {
     /// <summary>
-    /// Waits for the first value that is wanted. The waiter goes on elsewhere, never inside the call that brought the value.
+    /// Waits for the first matching value. The caller continues asynchronously, never inside the call that published the value.
     /// </summary>
-    /// <typeparam name="T">The values.</typeparam>
-    /// <param name="source">Where they come from.</param>
-    /// <param name="wanted">Whether this is the one.</param>
-    /// <param name="cancellationToken">Ends the wait and the subscription.</param>
-    /// <returns>The value.</returns>
-    /// <exception cref="ObjectDisposedException">The stream was completed first: the recipe or its client is disposed.</exception>
+    /// <exception cref="ObjectDisposedException">The stream completed first, because the recipe or its client was disposed.</exception>
     public static async Task<T> WaitForAsync<T>(this IObservable<T> source, Func<T, bool> wanted, CancellationToken cancellationToken)
     {
         var found = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,12 +25,10 @@ internal static class ObservableReading
         return await found.Task.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Reads an observable with <c>await foreach</c>. What the loop is too slow for is merged: one value waits at most.</summary>
-    /// <typeparam name="T">The values.</typeparam>
-    /// <param name="source">Where they come from.</param>
-    /// <param name="merge">Makes one of the value that waits and the newer one.</param>
-    /// <param name="cancellationToken">Ends the stream.</param>
-    /// <returns>The stream; it ends when the observable does.</returns>
+    /// <summary>
+    /// Reads an observable with <c>await foreach</c>. At most one value is buffered: if the loop falls behind, <c>merge</c> combines the
+    /// buffered value with the newer one.
+    /// </summary>
     public static async IAsyncEnumerable<T> ReadLatestAsync<T>(
         this IObservable<T> source, Func<T, T, T> merge, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : class
@@ -52,10 +45,9 @@ internal static class ObservableReading
         }
     }
 
-    /// <summary>The freshness of two views merged into one: the end of a gap is never merged away.</summary>
-    /// <param name="waiting">The older.</param>
-    /// <param name="newer">The newer.</param>
-    /// <returns>What the merged view says.</returns>
+    /// <summary>
+    /// Returns the freshness of two merged views. A pending <c>Resynced</c> overrides <c>Live</c>, so the gap stays visible.
+    /// </summary>
     public static Freshness Merge(Freshness waiting, Freshness newer) =>
         waiting == Freshness.Resynced && newer == Freshness.Live ? Freshness.Resynced : newer;
 

@@ -4,17 +4,17 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Streams for recipes that live as long as their client: a refusal, which may be taken back, must not end them.</summary>
+/// <summary>Keeps the streams of long-lived recipes running after a server's rejection, which may be temporary.</summary>
 internal static class ObservableRetry
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Subscribes again a second after a server has refused the stream.</summary>
-    /// <typeparam name="T">The values.</typeparam>
-    /// <param name="source">The stream; each subscription must begin with the present state.</param>
-    /// <param name="suspended">Is told each refusal: what is known may be old from now on, until the next value.</param>
+    /// <summary>Resubscribes one second after a server error.</summary>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <param name="source">The stream. Each subscription must start with the current state.</param>
+    /// <param name="suspended">Receives each error. The last value may be stale until the next one arrives.</param>
     /// <param name="time">The clock of the delay.</param>
-    /// <returns>A stream that fails only for good: when credentials are refused.</returns>
+    /// <returns>A stream that fails only on permanent errors, such as rejected credentials.</returns>
     public static IObservable<T> RetryRefused<T>(this IObservable<T> source, Action<Exception> suspended, TimeProvider time) =>
         source.RetryWhen(errors => errors.SelectMany(error =>
         {

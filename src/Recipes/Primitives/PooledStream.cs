@@ -4,13 +4,10 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Hands the values of an observable to each subscriber on the pool, one at a time, latest wins: a slow subscriber holds up neither the
-/// source nor the others. One that throws is logged and unsubscribed alone. The source's failure reaches all of them.
+/// Delivers an observable's values to each subscriber on the thread pool, one at a time. A slow subscriber receives merged values and
+/// delays neither the source nor other subscribers. A subscriber that throws is logged and unsubscribed without affecting the others. An
+/// error from the source reaches all subscribers.
 /// </summary>
-/// <typeparam name="T">The values.</typeparam>
-/// <param name="source">Where they come from.</param>
-/// <param name="merge">Makes one of the value that waits and the newer one.</param>
-/// <param name="logger">Where a throwing subscriber is reported.</param>
 internal sealed class PooledStream<T>(IObservable<T> source, Func<T, T, T> merge, ILogger logger) : IObservable<T>
     where T : class
 {

@@ -5,14 +5,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Operations on a queue of contenders for callers that are not in it.</summary>
-/// <param name="client">The client.</param>
-/// <param name="path">The parent of the contenders.</param>
-/// <param name="rules">What the queue goes by.</param>
 internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path, QueueRules rules)
 {
-    /// <summary>Reads the queue.</summary>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>The contenders in order. Those that leave while it is read are left out.</returns>
+    /// <summary>Returns the contenders in queue order, without those that leave during the read.</summary>
     public async Task<IReadOnlyList<ContenderView>> InspectAsync(CancellationToken cancellationToken)
     {
         var reader = new ContenderReader(client, path, rules);
@@ -30,7 +25,6 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
     }
 
     /// <summary>Asks the current holders to release by writing to their znodes, as Curator's <c>Revoker</c> does.</summary>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>Whether a request was sent to any holder.</returns>
     public async Task<bool> RequestReleaseAsync(CancellationToken cancellationToken)
     {

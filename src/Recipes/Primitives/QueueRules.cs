@@ -1,9 +1,9 @@
 namespace Coordination.Recipes;
 
 /// <summary>One kind of contender in a queue.</summary>
-/// <param name="BaseName">What stands before its number, for example <c>lock-</c>.</param>
-/// <param name="Mode">Whether others may hold beside it.</param>
-/// <param name="BlockedBy">The base names of those who keep it waiting when they stand ahead of it.</param>
+/// <param name="BaseName">The text before the sequence number, for example <c>lock-</c>.</param>
+/// <param name="Mode">Whether ownership is shared or exclusive.</param>
+/// <param name="BlockedBy">The base names of the kinds that block this kind when they are earlier in the queue.</param>
 internal sealed record ContenderKind(string BaseName, LockMode Mode, params string[] BlockedBy)
 {
     /// <summary>Whether contenders of this kind wait for each other. Readers do not.</summary>
@@ -12,8 +12,8 @@ internal sealed record ContenderKind(string BaseName, LockMode Mode, params stri
 
 /// <summary>The rules of a queue: which znodes are contenders, and how many can hold at once.</summary>
 /// <param name="Kinds">The kinds of contenders. All others under the same parent are foreign and ignored.</param>
-/// <param name="Places">How many holders there may be that block each other.</param>
-/// <param name="BareNames">Whether names are a number and nothing more: see <see cref="BareContenders"/>.</param>
+/// <param name="Places">How many contenders that block each other can hold at once.</param>
+/// <param name="BareNames">Whether names have no UUID. See <see cref="BareContenders"/>.</param>
 internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places = 1, bool BareNames = false)
 {
     /// <summary>Curator's <c>LeaderLatch</c>.</summary>
@@ -25,25 +25,21 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
     private static readonly ContenderKind Lease = new("lease-", LockMode.Shared, "lease-");
 
     /// <summary>
-    /// Curator's <c>InterProcessMutex</c> and <c>LeaderSelector</c>, the door of its semaphore, and the same for other names.
+    /// Returns the rules of Curator's <c>InterProcessMutex</c>, <c>LeaderSelector</c> and semaphore entry lock, or their equivalent in
+    /// another naming. Contenders enter as the first kind.
     /// </summary>
-    /// <param name="naming">Whose names.</param>
-    /// <returns>The rules; the first kind is the one to enter as.</returns>
     public static QueueRules Mutex(ContenderNaming naming = ContenderNaming.Curator) => Mutexes[IndexOf(naming)];
 
-    /// <summary>Curator's <c>InterProcessReadWriteLock</c>, and the same for other names.</summary>
-    /// <param name="naming">Whose names.</param>
-    /// <returns>The rules; readers enter as the first kind, writers as the second.</returns>
+    /// <summary>
+    /// Returns the rules of Curator's <c>InterProcessReadWriteLock</c>, or their equivalent in another naming. Readers enter as the first
+    /// kind and writers as the second.
+    /// </summary>
     public static QueueRules ReaderWriter(ContenderNaming naming = ContenderNaming.Curator) => ReaderWriters[IndexOf(naming)];
 
     /// <summary>The leases of Curator's <c>InterProcessSemaphoreV2</c>.</summary>
-    /// <param name="places">How many there are.</param>
-    /// <returns>The rules.</returns>
     public static QueueRules Leases(int places) => new([Lease], places);
 
-    /// <summary>Whether a writer that blocks a kind can turn into a reader that still blocks it.</summary>
-    /// <param name="kind">The kind that waits.</param>
-    /// <returns>Whether it can.</returns>
+    /// <summary>Whether a waiter of this kind stays blocked when the writer ahead of it downgrades to a reader.</summary>
     public bool DowngradeBlocks(ContenderKind kind) =>
         !BareNames && Kinds.Any(other => other.Mode == LockMode.Shared && kind.BlockedBy.Contains(other.BaseName, StringComparer.Ordinal));
 

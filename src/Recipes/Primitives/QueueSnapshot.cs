@@ -1,15 +1,12 @@
 namespace Coordination.Recipes;
 
-/// <summary>One contender's name, taken apart.</summary>
-/// <param name="Name">The whole name.</param>
-/// <param name="Sequence">Its number.</param>
-/// <param name="Kind">Its kind.</param>
+/// <summary>A contender's parsed name.</summary>
 internal readonly record struct QueueEntry(string Name, int Sequence, ContenderKind Kind);
 
-/// <summary>Where a contender stands.</summary>
+/// <summary>A contender's position in its queue.</summary>
 /// <param name="IsPresent">Whether it is in the queue at all.</param>
-/// <param name="Ahead">How many stand ahead that keep it waiting.</param>
-/// <param name="Nearest">The last of these; null if there is none.</param>
+/// <param name="Ahead">The number of earlier contenders that block it.</param>
+/// <param name="Nearest">The name of the nearest blocker, or null if there is none.</param>
 internal readonly record struct ContenderPlace(bool IsPresent, int Ahead, string? Nearest);
 
 /// <summary>The contenders among a parent's children at one moment.</summary>
@@ -19,9 +16,7 @@ internal sealed class QueueSnapshot
     private readonly List<QueueEntry> _entries;
     private readonly List<string>? _foreign;
 
-    /// <summary>Takes the names apart.</summary>
-    /// <param name="names">The parent's children, in any order.</param>
-    /// <param name="rules">What the queue goes by.</param>
+    /// <summary>Parses the names of the parent's children, which can be in any order.</summary>
     public QueueSnapshot(IReadOnlyList<string> names, QueueRules rules)
     {
         _rules = rules;
@@ -64,11 +59,9 @@ internal sealed class QueueSnapshot
         }
     }
 
-    /// <summary>Finds a contender's place.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="sequence">Its number.</param>
-    /// <param name="kind">Its kind.</param>
-    /// <returns>The position. A contender with the same sequence number (a downgraded writer) does not count as ahead.</returns>
+    /// <summary>
+    /// Finds a contender's position. A contender with the same sequence number (a downgraded writer) does not count as ahead.
+    /// </summary>
     public ContenderPlace Find(string name, int sequence, ContenderKind kind)
     {
         bool present = false;
@@ -94,16 +87,13 @@ internal sealed class QueueSnapshot
         return new(present, ahead, predecessor);
     }
 
-    /// <summary>Whether a contender holds, by the rules alone.</summary>
-    /// <param name="entry">One of <see cref="InOrder"/>.</param>
-    /// <returns>Whether it does.</returns>
+    /// <summary>Whether a contender is a holder, judged only by its position in this snapshot.</summary>
     public bool Holds(in QueueEntry entry) => Find(entry.Name, entry.Sequence, entry.Kind).Ahead < _rules.Places;
 
     /// <summary>
-    /// The contenders in order of their numbers. The distance from one fixed element is a total order whatever the numbers are, which a
-    /// pairwise serial comparison is not.
+    /// Returns the contenders in queue order. They are sorted by their distance from one fixed entry, because pairwise serial-number
+    /// comparison is not a total order.
     /// </summary>
-    /// <returns>The first in the queue first.</returns>
     public IEnumerable<QueueEntry> InOrder()
     {
         if (_entries.Count == 0)

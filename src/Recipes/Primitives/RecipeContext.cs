@@ -4,15 +4,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes;
 
-/// <summary>What every recipe works with.</summary>
-/// <param name="Client">The client.</param>
-/// <param name="Logger">The log.</param>
-/// <param name="Metrics">The measurements.</param>
-/// <param name="Time">The clock of timeouts and delays.</param>
-/// <param name="Traces">Whether tracing is enabled.</param>
+/// <summary>
+/// The dependencies that all recipes share. <c>Time</c> is the clock for timeouts and delays, and <c>Traces</c> enables tracing.
+/// </summary>
 internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger, RecipeMetrics Metrics, TimeProvider Time, bool Traces = true)
 {
-    /// <summary>What a contender's znode says about its owner unless options say otherwise: host and process.</summary>
+    /// <summary>The default owner identity in a contender's data: the host name and process id.</summary>
     public static readonly string DefaultIdentity = $"{Environment.MachineName}/{Environment.ProcessId}";
 
     /// <summary>Limits how long a dispose waits for the server.</summary>
@@ -21,9 +18,7 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>Warns about unexpected children of a lock's path.</summary>
     public ForeignChildReport ForeignChildren { get; } = new(Client, Logger);
 
-    /// <summary>The context of a recipe made without dependency injection.</summary>
-    /// <param name="client">The client.</param>
-    /// <returns>A context that logs nowhere.</returns>
+    /// <summary>Creates a context without logging, for a recipe that is constructed without dependency injection.</summary>
     public static RecipeContext Of(ICoordinationClient client)
     {
         ArgumentNullException.ThrowIfNull(client);

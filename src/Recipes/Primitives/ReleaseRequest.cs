@@ -8,8 +8,6 @@ namespace Coordination.Recipes;
 /// token is first read. No request is missed, because the data stays until it is seen. The holder then restores its identity, so that other
 /// clients can still see it.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="contender">The holder's znode.</param>
 internal sealed class ReleaseRequest(RecipeContext context, Contender contender) : IDisposable
 {
     private static readonly ReadOnlyMemory<byte> Signal = "__REVOKE__"u8.ToArray();
@@ -34,12 +32,10 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         }
     }
 
-    /// <summary>The other side: asks a holder.</summary>
-    /// <param name="client">The client of who asks.</param>
-    /// <param name="holder">The holder's znode.</param>
-    /// <param name="keepsData">Whether the holder's own data must not be lost; the signal is then written before it.</param>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>False if it has released meanwhile.</returns>
+    /// <summary>
+    /// Asks a holder to release, and returns false if its znode is already gone. With <c>keepsData</c>, the signal is prepended to the
+    /// holder's data instead of replacing it.
+    /// </summary>
     public static async Task<bool> SendAsync(ICoordinationClient client, ZnodePath holder, bool keepsData, CancellationToken cancellationToken)
     {
         ReadOnlyMemory<byte> data = Signal;
@@ -84,7 +80,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     private static ReadOnlyMemory<byte> SignalBefore(ReadOnlyMemory<byte> data) =>
         data.Span.StartsWith(Signal.Span) ? data : (byte[])[.. Signal.Span, (byte)' ', .. data.Span];
 
-    /// <summary>The session's end tells more than a failed watch.</summary>
+    /// <summary>Only logs a failed watch, because a lost session is detected and reported separately.</summary>
     private void OnFailed(Exception error) => context.Logger.WaitInterrupted(contender.Path, error);
 
     private async Task RestoreAsync(int version)
@@ -96,7 +92,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         }
         catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
         {
-            // Released, lost or not allowed: the identity is a convenience.
+            // The znode is gone, the session is lost or the write is denied. The identity is only diagnostic, so ignore the failure.
         }
     }
 }

@@ -54,14 +54,10 @@ internal sealed class WaitLimit : IDisposable
     private TimeSpan OperationTimeout =>
         _context!.Client.OperationTimeout is { Ticks: > 0 } timeout ? timeout : new CoordinationOptions().OperationTimeout;
 
-    /// <summary>Runs a call that may have to wait for other clients.</summary>
-    /// <typeparam name="T">The result.</typeparam>
-    /// <param name="context">What recipes work with.</param>
-    /// <param name="path">The recipe's path, for messages.</param>
-    /// <param name="timeout">Zero, positive or infinite.</param>
-    /// <param name="work">The call. It uses the token for its requests, and the limit for its waits.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
-    /// <returns>The result of the work.</returns>
+    /// <summary>
+    /// Runs a call that may have to wait for other clients. <c>work</c> must use the token that it receives for its requests, and the limit
+    /// for its waits. The timeout is zero, positive or infinite, and the path is used only in messages.
+    /// </summary>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     public static async Task<T> RunAsync<T>(
         RecipeContext context,
@@ -97,8 +93,6 @@ internal sealed class WaitLimit : IDisposable
     }
 
     /// <summary>Waits for another client, at most until the timeout elapses.</summary>
-    /// <param name="wait">The wait.</param>
-    /// <param name="cancellationToken">The token for requests.</param>
     /// <returns>False if the timeout elapsed first. The recipe must then check the server once more.</returns>
     public async ValueTask<bool> WaitAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
@@ -118,16 +112,13 @@ internal sealed class WaitLimit : IDisposable
         }
     }
 
-    /// <summary>Whether to retry after a failure. A request that already waited in vain for a connection ends an elapsed call.</summary>
-    /// <param name="failure">What was thrown.</param>
-    /// <returns>Whether to call <see cref="PauseAsync"/> and retry.</returns>
+    /// <summary>
+    /// Whether to call <see cref="PauseAsync"/> and retry after a failure. After the timeout, a request that found no connection is not
+    /// retried, because it has already waited for one.
+    /// </summary>
     public bool Retries(Exception failure) => Patience.Passes(failure) && !(IsOver && failure is ConnectionUnavailableException);
 
     /// <summary>Pauses before a retry, and keeps the failure as the cause in case the call runs out of time.</summary>
-    /// <param name="failure">What was thrown.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancellationToken">The token for requests.</param>
-    /// <returns>A task.</returns>
     public async Task PauseAsync(Exception failure, TimeProvider time, CancellationToken cancellationToken)
     {
         if (_timer is not null)

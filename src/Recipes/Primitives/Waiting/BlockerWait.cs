@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// <param name="client">The client.</param>
 /// <param name="path">The parent of the contenders.</param>
 /// <param name="look">The contender's position.</param>
-/// <param name="reader">Knows the nested locks.</param>
+/// <param name="reader">Tracks which children are nested locks.</param>
 /// <param name="check">The check, possibly still in flight, that the blockers are contenders and exist.</param>
 internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, QueueLook look, ContenderReader reader, Task<bool> check)
 {

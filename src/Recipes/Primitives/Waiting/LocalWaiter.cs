@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LocalWaiter
 {
-    // Readers list with their create, which keeps a free read lock at one round trip. In a larger crowd they share a listing instead.
+    // Readers list with their create, so a free read lock takes one round trip. Above this number of readers, they share a listing.
     private const int MaxReadersListing = 64;
 
     private readonly LinkedListNode<LocalWaiter> _node;

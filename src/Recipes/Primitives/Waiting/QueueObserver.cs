@@ -64,7 +64,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     /// <summary>Finds a contender in a listing.</summary>
     /// <param name="children">The listing.</param>
     /// <param name="contender">The contender.</param>
-    /// <param name="reader">Knows the nested locks.</param>
+    /// <param name="reader">Tracks which children are nested locks.</param>
     /// <param name="stamp">The result of <see cref="LocalQueue.BeginListing"/> if other waiters can use the listing; otherwise 0.</param>
     public QueueLook Read(ZnodeChildren children, Contender contender, ContenderReader reader, long stamp = 0)
     {
@@ -88,12 +88,9 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     }
 
     /// <summary>
-    /// Tells how many have to leave before it is a contender's turn, whenever that changes. Costs a read for every change of the queue.
+    /// Reports how many contenders must leave before this one can hold, whenever that number changes, until it is canceled. Each change to
+    /// the queue costs a read.
     /// </summary>
-    /// <param name="contender">Who waits.</param>
-    /// <param name="position">Is told.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>Completes when it is cancelled or the contender is gone.</returns>
     public async Task FollowPositionAsync(Contender contender, IProgress<int> position, CancellationToken cancellationToken)
     {
         int last = -1;
@@ -117,7 +114,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
         (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
 
     /// <summary>Reads the blockers, which are given nearest first, and then the contender's own znode, in one round trip.</summary>
-    /// <returns>Null if only a new listing can tell.</returns>
+    /// <returns>The position, or null if a new listing is needed to determine it.</returns>
     private async Task<QueueLook?> ProbeAsync(
         Contender contender, SharedListing listing, List<int> blockers, ContenderReader reader, CancellationToken cancellationToken)
     {
