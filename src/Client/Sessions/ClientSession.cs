@@ -16,10 +16,10 @@ internal enum Heartbeat
 }
 
 /// <summary>
-/// The session as the client sees it: a machine without threads and clocks. It decides which session to ask for, when to send what as a
-/// heartbeat, when a connection is dead, and when the session must be presumed lost. A session presumed lost is never resumed.
+/// The client's session state machine, without threads or clocks. It decides which session to request, which heartbeat is due, when a
+/// connection is dead and when the session must be presumed lost. A session that is presumed lost is never resumed.
 /// </summary>
-/// <param name="requestedTimeout">The timeout to ask for.</param>
+/// <param name="requestedTimeout">The session timeout to request.</param>
 /// <param name="configuredMargin">See <see cref="SessionDeadline"/>.</param>
 /// <param name="allowReadOnly">See <see cref="CoordinationOptions.AllowReadOnly"/>.</param>
 internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configuredMargin, bool allowReadOnly = false)
@@ -36,34 +36,34 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     private bool _writeWillDo;
     private bool _presumedLost;
 
-    /// <summary>The state told to the application.</summary>
+    /// <summary>The state that is reported to the application.</summary>
     public SessionState State { get; private set; } = SessionState.Connecting;
 
     /// <summary>The session's id; 0 for none.</summary>
     public long Id { get; private set; }
 
-    /// <summary>Whether the session is that of a server without a quorum, and of no other.</summary>
+    /// <summary>Whether the session exists only on one read-only server, which has no quorum.</summary>
     public bool IsReadOnly { get; private set; }
 
     /// <summary>When the session must be presumed lost.</summary>
     public SessionDeadline Deadline { get; } = new(configuredMargin);
 
-    /// <summary>The shortest timeout that was negotiated for the session, or the requested one before.</summary>
+    /// <summary>The shortest timeout negotiated for the session, or the requested timeout if there is no session.</summary>
     public TimeSpan Timeout => Id == 0 ? requestedTimeout : Deadline.Timeout;
 
-    /// <summary>How far this client has seen the servers' history, in this session and those before.</summary>
+    /// <summary>The latest server state that this client has seen, in this session or an earlier one.</summary>
     public SeenHistory Seen { get; } = new(requestedTimeout);
 
     /// <summary>Whether the next handshake serves only to close the old session.</summary>
     public bool ClosesOldSession => _presumedLost;
 
     /// <summary>
-    /// When that may be done. The holder of a lock has until the server's own deadline to stop, and the margin is there for it; closing
-    /// earlier would let a rival in while the lost token's callbacks still wait for a thread.
+    /// The earliest time to close the old session. The margin gives a lock holder until the server's deadline to stop. Closing earlier
+    /// could let another client acquire the lock while the lost token's callbacks are still waiting for a thread.
     /// </summary>
     public TimeSpan MayCloseOldAt { get; private set; }
 
-    /// <summary>Whether a hold is in force.</summary>
+    /// <summary>Whether any caller, such as a lock holder, depends on the session.</summary>
     public bool Held { get; private set; }
 
     private bool MayBeReadOnly => allowReadOnly && Id == 0;
@@ -72,12 +72,10 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
     private TimeSpan ReplyTimeout => Timeout / 2;
 
-    /// <summary>When the newest request was sent that a quorum has answered, or the newest heartbeat that is to be answered by one.</summary>
+    /// <summary>The send time of the latest quorum heartbeat or quorum-confirmed request, whichever is later.</summary>
     private TimeSpan QuorumAskedAt => Deadline.ConfirmedAt > _lastProbe ? Deadline.ConfirmedAt : _lastProbe;
 
-    /// <summary>Starts with a session that another client had; it counts as alive until a whole timeout from now has passed.</summary>
-    /// <param name="ticket">The session.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Adopts another client's session, and assumes that it was alive at <c>now</c>.</summary>
     public void Adopt(SessionTicket ticket, TimeSpan now)
     {
         Id = ticket.Id;
@@ -85,13 +83,10 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         Deadline.Adopt(now, ticket.Timeout);
     }
 
-    /// <summary>The session, for another client.</summary>
-    /// <returns>Id, password and timeout.</returns>
+    /// <summary>Returns the id, password and timeout that another client needs to adopt the session.</summary>
     public SessionTicket ToTicket() => new(Id, _password, Timeout);
 
-    /// <summary>Makes the handshake.</summary>
-    /// <param name="now">The time.</param>
-    /// <returns>The first record of a connection.</returns>
+    /// <summary>Builds the handshake request, which is the first record on a connection.</summary>
     public ConnectRequest BeginHandshake(TimeSpan now)
     {
         _handshakeSentAt = now;
@@ -99,10 +94,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         return new(0, Seen.Offer, timeout, Id, Id == 0 ? NoPassword : _password, MayBeReadOnly);
     }
 
-    /// <summary>Takes the answer to the handshake.</summary>
-    /// <param name="response">The first record from the server.</param>
-    /// <param name="now">The time.</param>
-    /// <returns>What follows from it.</returns>
+    /// <summary>Processes the server's response to the handshake.</summary>
     public HandshakeResult EndHandshake(in ConnectResponse response, TimeSpan now)
     {
         Seen.HandshakeAnswered();
@@ -111,7 +103,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         if (response.TimeoutMilliseconds <= 0 || response.SessionId == 0 || (Id != 0 && response.SessionId != Id))
             return HandshakeResult.Refused;
 
-        // Its ephemeral znodes would stand beside those of the new session. That one has none yet, and is left to its timeout.
+        // Close the set-aside session first, so that its ephemerals never coexist with new ones. The empty new session just expires.
         if (Id == 0 && response.ReadOnly != true && _left is { } left)
         {
             (Id, _password) = left;
@@ -142,60 +134,52 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         return HandshakeResult.Resumed;
     }
 
-    /// <summary>The connection broke.</summary>
+    /// <summary>Records that the connection was lost.</summary>
     public void Disconnected()
     {
         if (State == SessionState.Connected)
             State = SessionState.Suspended;
     }
 
-    /// <summary>Something was sent.</summary>
-    /// <param name="needsQuorum">Whether only a quorum can answer it.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Records that a request was sent.</summary>
     public void Sent(bool needsQuorum, TimeSpan now)
     {
         _lastSent = now;
 
-        // What a hold begins with does for a heartbeat. Later writes put none off, nor do those that waited for a new connection: a full disk
-        // refuses them, and that proves nothing.
+        // The first write of a hold replaces a quorum heartbeat. Later writes, and those that waited for a new connection, do not postpone
+        // one, because a server with a full disk rejects them without proving a quorum.
         if (needsQuorum && _writeWillDo)
             ProbeSent(now);
     }
 
-    /// <summary>A heartbeat was sent that only a quorum can answer.</summary>
-    /// <param name="now">The time.</param>
+    /// <summary>Records that a quorum heartbeat was sent.</summary>
     public void ProbeSent(TimeSpan now)
     {
         _lastProbe = now;
         _quorumDue = _writeWillDo = false;
     }
 
-    /// <summary>A ping was answered. Proves contact with a server, not that the server has a quorum.</summary>
-    /// <param name="sentAt">When it was sent.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Records a ping response. It proves contact with a server, but not that the server has a quorum.</summary>
     public void PingAnswered(TimeSpan sentAt, TimeSpan now)
     {
         _lastReply = now;
         Deadline.Answered(sentAt);
     }
 
-    /// <summary>A request was answered.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="header">The reply's header.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Records the response to a request.</summary>
     public void Answered(PendingRequest request, in ReplyHeader header, TimeSpan now)
     {
         _lastReply = now;
         Seen.Answered(header.Zxid);
 
-        // A session of a server without a quorum is that server's alone, and a refusal of its proves as much as any answer.
+        // A read-only session exists only on the connected server, so any response confirms it, even an error.
         if (IsReadOnly || ProvesQuorum(request, header))
             Deadline.ConfirmedByQuorum(request.SentAt);
         else
             Deadline.Answered(request.SentAt);
     }
 
-    /// <summary>What to send now.</summary>
+    /// <summary>Returns the heartbeat that is due now, if any.</summary>
     public Heartbeat DueHeartbeat(TimeSpan now)
     {
         if (Held && (_quorumDue || now - QuorumAskedAt >= HeartbeatInterval))
@@ -204,10 +188,10 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         return now - _lastSent >= HeartbeatInterval ? Heartbeat.Ping : Heartbeat.None;
     }
 
-    /// <summary>Whether the connection must be given up: heartbeats were sent and nothing has been answered for half the timeout.</summary>
+    /// <summary>Whether to drop the connection because no response has arrived for half the timeout, despite heartbeats.</summary>
     public bool ConnectionIsDead(TimeSpan now) => now - _lastReply >= ReplyTimeout;
 
-    /// <summary>When a connected session needs attention next.</summary>
+    /// <summary>Returns the time at which the next heartbeat is due or the connection counts as dead, whichever is earlier.</summary>
     public TimeSpan NextWhileConnected()
     {
         TimeSpan heartbeat = (Held && QuorumAskedAt < _lastSent ? QuorumAskedAt : _lastSent) + HeartbeatInterval;
@@ -218,7 +202,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     /// <summary>Whether the session must be presumed lost by now.</summary>
     public bool DeadlinePassed(TimeSpan now) => Id != 0 && !_presumedLost && now >= Deadline.LostAt;
 
-    /// <summary>Presumes the session lost: it will only be attached to again to be closed.</summary>
+    /// <summary>Presumes the session lost. The client attaches to it again only to close it.</summary>
     public void PresumeLost()
     {
         if (IsReadOnly)
@@ -243,7 +227,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             SetAside();
     }
 
-    /// <summary>Leaves the lost session out of handshakes until a server with a quorum has answered one. It is closed then.</summary>
+    /// <summary>Omits the lost session from handshakes until a server with a quorum responds to one. The client then closes it.</summary>
     public void SetAside()
     {
         _left = (Id, _password);
@@ -253,7 +237,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     /// <summary>Makes no handshake until the servers have had time to expire the lost session, which they do within a tick of its timeout.</summary>
     public void LetExpire(TimeSpan now) => MayCloseOldAt = now + (Timeout * 1.5);
 
-    /// <summary>The session has ended for certain, or is not to be closed any more; the next handshake asks for a new one.</summary>
+    /// <summary>
+    /// Forgets a session that has ended or that the client no longer tries to close. The next handshake requests a new one.
+    /// </summary>
     public void Ended()
     {
         Id = 0;
@@ -265,12 +251,10 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             State = SessionState.Lost;
     }
 
-    /// <summary>The client is closed for good.</summary>
+    /// <summary>Records that the client is permanently closed.</summary>
     public void Close() => State = SessionState.Closed;
 
     /// <summary>Records whether any caller depends on the session.</summary>
-    /// <param name="held">Whether a hold is in force.</param>
-    /// <param name="now">The time.</param>
     public void Hold(bool held, TimeSpan now)
     {
         if (held == Held)
@@ -278,18 +262,15 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
         Held = held;
 
-        // A lock taken again and again makes writes enough: another one for each would only slow it down.
+        // Skip the heartbeat after a recent confirmation. A busy lock's own writes prove the quorum, and extra ones would slow it down.
         _quorumDue = _writeWillDo = held && !Deadline.WasConfirmedSince(now - HeartbeatInterval);
         Deadline.Hold(held, now);
     }
 
     /// <summary>
-    /// Whether a quorum has answered. A refusal that the connected server made by itself proves nothing about the quorum; those below come out
-    /// of a transaction.
+    /// Whether a response proves that a quorum processed the request. The errors listed here are results of a transaction. Other errors can
+    /// come from the connected server alone and prove nothing about the quorum.
     /// </summary>
-    /// <param name="request">The request.</param>
-    /// <param name="header">The reply's header.</param>
-    /// <returns>Whether one has.</returns>
     public static bool ProvesQuorum(PendingRequest request, in ReplyHeader header) =>
         request.NeedsQuorum && header.Zxid > 0
         && header.Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty

@@ -1,23 +1,23 @@
 namespace Coordination.Client;
 
-/// <summary>What the handshake led to.</summary>
+/// <summary>The outcome of a handshake.</summary>
 internal enum HandshakeResult
 {
-    /// <summary>A new session.</summary>
+    /// <summary>The server created a new session.</summary>
     Created,
 
-    /// <summary>The session goes on.</summary>
+    /// <summary>The existing session was resumed.</summary>
     Resumed,
 
     /// <summary>Attached to a session that is presumed lost. Close it and connect again.</summary>
     AttachedToClose,
 
-    /// <summary>There is a quorum after all: the session left for reading alone is to be closed there before another one begins.</summary>
+    /// <summary>The server has a quorum, so the session that was set aside must be closed before a new one starts.</summary>
     LeftOneFirst,
 
     /// <summary>The server no longer knows the session.</summary>
     Refused,
 
-    /// <summary>The server has lost its quorum and would only read, which is not wanted.</summary>
+    /// <summary>The server is read-only because it has no quorum, and the client cannot accept a read-only session.</summary>
     ReadOnly,
 }

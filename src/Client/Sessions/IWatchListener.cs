@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>What a listener wants to hear of.</summary>
+/// <summary>The changes that a listener watches.</summary>
 internal enum WatchKind
 {
     /// <summary>Creation, deletion and data of one znode.</summary>
@@ -11,16 +11,14 @@ internal enum WatchKind
     /// <summary>The names of one znode's children.</summary>
     Children,
 
-    /// <summary>Creation, deletion and data of a znode and everything below.</summary>
+    /// <summary>Creation, deletion and data of a znode and all its descendants.</summary>
     Recursive,
 }
 
-/// <summary>Hears of events on the session's own thread: it must note them and return.</summary>
+/// <summary>Receives watch events on the session's I/O thread. Implementations must only record the event and return.</summary>
 internal interface IWatchListener
 {
-    /// <summary>Something changed; what exactly must be read.</summary>
-    /// <param name="type">What happened.</param>
-    /// <param name="path">Where, on the server.</param>
+    /// <summary>Reports an event at a server path. The listener must read the znode to learn its new state.</summary>
     void OnEvent(WatchEventType type, string path);
 
     /// <summary>The delete event that follows for a data watch came with a listing of the parent. See <see cref="SiblingEvents"/>.</summary>
@@ -35,6 +33,6 @@ internal interface IWatchListener
     /// <summary>The client has reconnected and restored its watches. The listener must read again.</summary>
     void OnReconnected();
 
-    /// <summary>The watch is no longer there, though nothing happened. Read again with a watch.</summary>
+    /// <summary>The watch was removed without an event. The listener must read again to set a new one.</summary>
     void OnDisarmed();
 }

@@ -2,20 +2,20 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>What becomes of a request whose answer did not come before the connection broke.</summary>
+/// <summary>How to handle a request if the connection is lost before its response arrives.</summary>
 internal enum BreakRule
 {
-    /// <summary>It may be sent again: a read, or a write that demands a version.</summary>
+    /// <summary>Resend the request. This is safe for a read, or for a write with an expected version.</summary>
     Resend,
 
-    /// <summary>Whether it happened is unknown; the caller is told at once.</summary>
+    /// <summary>Fail the request immediately, because the client cannot know whether it was applied.</summary>
     OutcomeUnknown,
 }
 
-/// <summary>Why a request failed without an answer.</summary>
+/// <summary>Why a request failed without a response.</summary>
 internal enum RequestFailure
 {
-    /// <summary>No connection before the operation's timeout.</summary>
+    /// <summary>No connection was available within the operation timeout.</summary>
     Unavailable,
 
     /// <summary>It was sent and the connection broke.</summary>
@@ -24,68 +24,64 @@ internal enum RequestFailure
     /// <summary>The client is closed.</summary>
     Closed,
 
-    /// <summary>The server refused the client's credentials.</summary>
+    /// <summary>The server rejected the client's credentials.</summary>
     AuthenticationFailed,
 
-    /// <summary>It is larger than the servers take, and was not sent.</summary>
+    /// <summary>The request exceeds the servers' size limit and was not sent.</summary>
     TooLarge,
 }
 
-/// <summary>A request between the call and its answer.</summary>
-/// <param name="type">The operation.</param>
-/// <param name="breakRule">What becomes of it when the connection breaks.</param>
+/// <summary>A request that is waiting to be sent or waiting for its response.</summary>
 internal abstract class PendingRequest(OpCode type, BreakRule breakRule)
 {
     /// <summary>The operation.</summary>
     public OpCode Type { get; } = type;
 
-    /// <summary>The operation that a server must know to answer. For a transaction, this can be one of the operations in it.</summary>
+    /// <summary>The operation that the server must support. For a transaction, this can be one of the operations in it.</summary>
     public virtual OpCode Requires => Type;
 
-    /// <summary>What becomes of it when the connection breaks.</summary>
+    /// <summary>How to handle the request if the connection is lost while it is in flight.</summary>
     public BreakRule BreakRule { get; } = breakRule;
 
-    /// <summary>The number under which it was sent.</summary>
+    /// <summary>The id that matches the request to its response.</summary>
     public int Xid { get; set; }
 
-    /// <summary>When to fail if it could not be sent.</summary>
+    /// <summary>The time at which the request fails if it has not been sent.</summary>
     public TimeSpan GiveUpAt { get; set; }
 
-    /// <summary>When it was sent last; earlier than the bytes left, never later.</summary>
+    /// <summary>When the request was last sent. This is never later than the moment its bytes left the client.</summary>
     public TimeSpan SentAt { get; set; }
 
-    /// <summary>The session under which it was sent last.</summary>
+    /// <summary>The session in which the request was last sent.</summary>
     public long SessionId { get; set; }
 
-    /// <summary>How often it was sent. Above one, an earlier attempt may have happened.</summary>
+    /// <summary>How often the request was sent. If it is above one, an earlier attempt may have been applied.</summary>
     public int TimesSent { get; set; }
 
-    /// <summary>Whether only a quorum can answer.</summary>
+    /// <summary>Whether the server needs a quorum to process the request.</summary>
     public bool NeedsQuorum => Type is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete
         or OpCode.SetData or OpCode.SetAcl or OpCode.Multi or OpCode.Reconfig or OpCode.CloseSession;
 
     /// <summary>Whether the caller has stopped waiting for the response.</summary>
     public virtual bool IsAbandoned => false;
 
-    /// <summary>Called in the session's turn just before the body is written: the last moment to decide about a watch.</summary>
-    /// <param name="watches">The watches of the connection.</param>
+    /// <summary>
+    /// Called under the I/O lock just before the body is written, which is the last chance to decide whether to set a watch.
+    /// </summary>
     public virtual void BeforeSend(WatchRegistry watches)
     {
     }
 
-    /// <summary>Writes the body behind the header.</summary>
-    /// <param name="writer">Appended to.</param>
+    /// <summary>Writes the body after the header.</summary>
     public abstract void WriteBody(ref JuteWriter writer);
 
-    /// <summary>Takes the answer.</summary>
+    /// <summary>Processes the response.</summary>
     /// <param name="header">The reply's header.</param>
     /// <param name="reader">Positioned at the body; empty if there is none.</param>
-    /// <param name="watches">The watches of the connection, to note one that was left.</param>
-    /// <exception cref="JuteFormatException">The body is garbage: the connection breaks.</exception>
+    /// <param name="watches">The connection's watches, in which to record a watch that the request set.</param>
+    /// <exception cref="JuteFormatException">The body is malformed. The client then drops the connection.</exception>
     public abstract void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches);
 
-    /// <summary>Takes the end without an answer.</summary>
-    /// <param name="failure">Why.</param>
-    /// <param name="detail">A sentence.</param>
+    /// <summary>Fails the request without a response. <c>detail</c> is a sentence that explains the failure.</summary>
     public abstract void Fail(RequestFailure failure, string detail);
 }

@@ -4,9 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// What was sent and is not answered. A server answers ordinary requests in the order they arrived, so the first one waiting must have
-/// the reply's number; anything else means that the stream is not what it seems, and the connection must go. Only those that it does not know
-/// may overtake others.
+/// The requests in flight. A server responds in request order, so each response must have the xid of the oldest request. A mismatch means
+/// that the stream is corrupt, and the connection must be dropped. Only the rejection of an unknown operation can arrive out of order.
 /// </summary>
 internal sealed class PendingRequests
 {
@@ -14,17 +13,16 @@ internal sealed class PendingRequests
     private readonly Queue<TimeSpan> _pings = new();
     private int _lastXid;
 
-    /// <summary>Requests in flight.</summary>
+    /// <summary>The number of requests in flight.</summary>
     public int Count => _inFlight.Count;
 
     /// <summary>The requests in flight, oldest first.</summary>
     public IEnumerable<PendingRequest> InFlight => _inFlight;
 
-    /// <summary>Whether one request alone is in flight, and one that no quorum has to agree to.</summary>
+    /// <summary>Whether exactly one request is in flight, and it needs no quorum.</summary>
     public bool IsLoneRead => _inFlight.Count == 1 && !_inFlight.Peek().NeedsQuorum;
 
-    /// <summary>A number for the next request.</summary>
-    /// <returns>The number.</returns>
+    /// <summary>Returns the xid for the next request.</summary>
     public int NextXid()
     {
         // As in Apache's client, xids wrap to 1 after 2^31-2. Zero and negative values are reserved.
@@ -32,9 +30,7 @@ internal sealed class PendingRequests
         return _lastXid;
     }
 
-    /// <summary>Remembers a request.</summary>
-    /// <param name="request">Written, under its number.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Records a request that was just written with its xid.</summary>
     public void Add(PendingRequest request, TimeSpan now)
     {
         request.SentAt = now;
@@ -42,16 +38,11 @@ internal sealed class PendingRequests
         _inFlight.Enqueue(request);
     }
 
-    /// <summary>Finds the request that a reply answers.</summary>
-    /// <param name="xid">The reply's number.</param>
-    /// <param name="request">The first one waiting.</param>
-    /// <returns>False if it is not the first one's number.</returns>
+    /// <summary>Returns the oldest request, or false if there is none or it does not have the response's xid.</summary>
     public bool TryPeek(int xid, [NotNullWhen(true)] out PendingRequest? request) =>
         _inFlight.TryPeek(out request) && request.Xid == xid;
 
-    /// <summary>Puts a request in front of all others that wait.</summary>
-    /// <param name="xid">Its number.</param>
-    /// <returns>The request; null if none has that number.</returns>
+    /// <summary>Moves the request with this xid to the front and returns it, or returns null if there is none.</summary>
     public PendingRequest? TakeForward(int xid)
     {
         PendingRequest[] waiting = _inFlight.ToArray();
@@ -69,20 +60,16 @@ internal sealed class PendingRequests
         return first;
     }
 
-    /// <summary>Takes the request that was found out: its answer is understood.</summary>
+    /// <summary>Removes the oldest request after its response has been parsed.</summary>
     public void Remove() => _inFlight.Dequeue();
 
-    /// <summary>Remembers a ping.</summary>
-    /// <param name="now">The time.</param>
+    /// <summary>Records the send time of a ping.</summary>
     public void AddPing(TimeSpan now) => _pings.Enqueue(now);
 
-    /// <summary>Finds the ping that a reply answers.</summary>
-    /// <param name="sentAt">When it was sent.</param>
-    /// <returns>False if none waits.</returns>
+    /// <summary>Removes the oldest ping in flight and returns its send time, or returns false if there is none.</summary>
     public bool TryTakePing(out TimeSpan sentAt) => _pings.TryDequeue(out sentAt);
 
-    /// <summary>Empties everything after a break.</summary>
-    /// <returns>What was in flight, oldest first.</returns>
+    /// <summary>Clears all requests and pings after a lost connection, and returns the requests, oldest first.</summary>
     public PendingRequest[] Break()
     {
         PendingRequest[] requests = _inFlight.ToArray();

@@ -1,11 +1,11 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// Tells whether a quorum stands behind the connected server. Every question is a transaction of the whole ensemble, so it is asked only when
-/// nothing else has told it lately, and once for all who want to know.
+/// Checks whether the connected server has a quorum. Each check is a transaction on the whole ensemble, so concurrent callers share one,
+/// and none is sent if a quorum has confirmed another request recently.
 /// </summary>
-/// <param name="loop">The session's thread.</param>
-/// <param name="maxAge">How old an answer may be; null for a share of the session's timeout.</param>
+/// <param name="loop">The session's I/O loop.</param>
+/// <param name="maxAge">How long a confirmation stays valid. Null means a third of the session timeout, but at least one second.</param>
 internal sealed class QuorumInquiry(SessionLoop loop, TimeSpan? maxAge)
 {
     private static readonly TimeSpan LeastAge = TimeSpan.FromSeconds(1);
@@ -16,13 +16,13 @@ internal sealed class QuorumInquiry(SessionLoop loop, TimeSpan? maxAge)
 
     private TimeSpan MaxAge => maxAge ?? TimeSpan.FromTicks(Math.Max(LeastAge.Ticks, loop.Publisher.Session.Timeout.Ticks / 3));
 
-    /// <summary>Asks, if need be.</summary>
-    /// <returns>Completes with the answer, or when the connection has broken; never for want of time.</returns>
+    /// <summary>Sends a check unless one is in flight or a recent confirmation exists.</summary>
+    /// <returns>A task that completes when the response arrives or the connection is lost. It has no timeout.</returns>
     public Task<QuorumAnswer> AskAsync()
     {
         lock (_gate)
         {
-            // Order matters: once the last question is seen as complete, its result is visible here.
+            // Order matters: once the last check is seen as complete, its confirmation is visible here.
             if (_question is { Answered.IsCompleted: false } asked)
                 return asked.Answered;
             if (loop.Publisher.WasConfirmedWithin(MaxAge))

@@ -11,7 +11,7 @@ internal sealed class RestoreCheck
 {
     private Zxid _seenBefore;
 
-    /// <summary>Whether the next response answers the question.</summary>
+    /// <summary>Whether the zxid of the next response decides the check.</summary>
     public bool NeedsResponse => _seenBefore != Zxid.Zero && !NeedsIdentity;
 
     /// <summary>Whether the client must read the identity's znode.</summary>
@@ -25,7 +25,7 @@ internal sealed class RestoreCheck
             _seenBefore = new Zxid(seen);
     }
 
-    /// <summary>Returns whether the zxid of a response proves a restore. A response without a zxid leaves the question open.</summary>
+    /// <summary>Returns whether the zxid of a response proves a restore. A response without a zxid leaves the check pending.</summary>
     public bool Responded(long zxid) => zxid > 0 && Conclude(new Zxid(zxid).Epoch >= RestoredHistory.FirstEpoch);
 
     /// <summary>Returns whether the identity was chosen after everything that the client had seen.</summary>

@@ -1,11 +1,11 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// When the session must be presumed lost. Two moments are kept: one that only answers which needed a quorum move, and one that any
-/// answer moves. A hold relies on the first alone, for a server cut off from its ensemble goes on answering pings and reads while the
-/// ensemble gives the session away.
+/// Computes when the session must be presumed lost. One deadline advances only with responses that needed a quorum, and the other with any
+/// response. A lock holder relies on the first, because a partitioned server keeps responding to pings and reads while the rest of the
+/// ensemble expires the session.
 /// </summary>
-/// <param name="configuredMargin">The least margin; a quarter of the timeout, and one second, if those are more; never more than half of it.</param>
+/// <param name="configuredMargin">The minimum margin. See <c>MarginFor</c> for the bounds that apply to it.</param>
 internal sealed class SessionDeadline(TimeSpan configuredMargin)
 {
     private static readonly TimeSpan LeastMargin = TimeSpan.FromSeconds(1);
@@ -16,12 +16,14 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     private bool _confirmedSinceHeld;
 
     /// <summary>
-    /// The shortest timeout that a server has promised. Only the first one is in the servers' log: after a restart or a change of leader the
-    /// session expires by that, whatever was negotiated when it was resumed; and before, by what was negotiated last.
+    /// The shortest timeout that any server has granted. Servers use the most recently negotiated timeout until a restart or leader change.
+    /// After that they use the first one, because only that one is in their log.
     /// </summary>
     public TimeSpan Timeout { get; private set; }
 
-    /// <summary>Until when the session is certainly alive: newest answered request that needed a quorum, plus timeout, minus margin.</summary>
+    /// <summary>
+    /// Until when the session is certainly alive: the last quorum-confirmed send time, plus the timeout, minus the margin.
+    /// </summary>
     public TimeSpan SafeUntil { get; private set; }
 
     /// <summary>The deadline based on any answered request. It is sufficient only while no caller depends on the session.</summary>
@@ -37,27 +39,28 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
             if (_confirmedSinceHeld || SafeUntil - _heldSince >= Timeout / 4)
                 return SafeUntil;
 
-            // The session was idle when the hold began: nothing can rely on it yet, so it gets the time of one confirmation.
+            // The session was idle when the hold began. No caller relies on it yet, so allow time for one confirmation.
             return Max(SafeUntil, Min(_heldSince + Timeout - Margin, ContactUntil));
         }
     }
 
-    /// <summary>When the newest request was sent that a quorum has answered; the least value for a session that was adopted, until then.</summary>
+    /// <summary>
+    /// The send time of the last quorum-confirmed request, or <c>TimeSpan.MinValue</c> if an adopted session has none yet.
+    /// </summary>
     public TimeSpan ConfirmedAt => SafeUntil > TimeSpan.Zero ? SafeUntil + Margin - Timeout : TimeSpan.MinValue;
 
     private TimeSpan Margin => MarginFor(Timeout);
 
-    /// <summary>Whether a quorum has answered a request that was sent at that time or later.</summary>
-    /// <param name="time">The time.</param>
-    /// <returns>Whether it has.</returns>
+    /// <summary>Whether a quorum has confirmed a request that was sent at or after the given time.</summary>
     public bool WasConfirmedSince(TimeSpan time) => ConfirmedAt >= time;
 
-    /// <summary>The margin that applies to a timeout.</summary>
-    /// <param name="timeout">A negotiated timeout.</param>
-    /// <returns>At least one second and a quarter of the timeout, but never more than half of it: else a session could not live.</returns>
+    /// <summary>
+    /// Returns the largest of the configured margin, one second and a quarter of the timeout. The result is capped at half the timeout,
+    /// because a larger margin would leave too little time to keep the session alive.
+    /// </summary>
     public TimeSpan MarginFor(TimeSpan timeout) => Min(Max(Max(configuredMargin, LeastMargin), timeout / 4), timeout / 2);
 
-    /// <summary>A new session: its creation was committed by a quorum after the handshake was sent.</summary>
+    /// <summary>Starts the deadlines of a new session. A quorum committed its creation after the handshake was sent.</summary>
     /// <param name="sentAt">When the handshake was sent.</param>
     /// <param name="timeout">The negotiated timeout.</param>
     public void Begin(TimeSpan sentAt, TimeSpan timeout)
@@ -68,18 +71,18 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
         _confirmedSinceHeld = _held;
     }
 
-    /// <summary>
-    /// A session that another client had: nothing is certain about it, so nothing may rely on it before a quorum has answered.
-    /// </summary>
-    /// <param name="now">The time.</param>
-    /// <param name="timeout">The shortest timeout that the other client was promised.</param>
+    /// <summary>Adopts another client's session. Its state is unknown, so no caller may rely on it until a quorum confirms it.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="timeout">The shortest timeout that was granted to the other client.</param>
     public void Adopt(TimeSpan now, TimeSpan timeout)
     {
         Timeout = timeout;
         Answered(now);
     }
 
-    /// <summary>The session was resumed on another connection. A leader without a quorum may have answered that, so only contact moves.</summary>
+    /// <summary>
+    /// Records a resumed session. Only the contact deadline advances, because a leader without a quorum may have responded.
+    /// </summary>
     /// <param name="sentAt">When the handshake was sent.</param>
     /// <param name="timeout">The newly negotiated timeout.</param>
     public void Resumed(TimeSpan sentAt, TimeSpan timeout)
@@ -89,12 +92,10 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
         Answered(sentAt);
     }
 
-    /// <summary>Something was answered.</summary>
-    /// <param name="sentAt">When the request was sent.</param>
+    /// <summary>Advances the contact deadline after any response, counting from the request's send time.</summary>
     public void Answered(TimeSpan sentAt) => ContactUntil = Max(ContactUntil, sentAt + Timeout - Margin);
 
-    /// <summary>A request that needed a quorum was answered.</summary>
-    /// <param name="sentAt">When the request was sent.</param>
+    /// <summary>Advances both deadlines after a response that needed a quorum, counting from the request's send time.</summary>
     public void ConfirmedByQuorum(TimeSpan sentAt)
     {
         Answered(sentAt);
@@ -105,8 +106,6 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     }
 
     /// <summary>Records whether any caller depends on the session.</summary>
-    /// <param name="held">Whether a hold is in force.</param>
-    /// <param name="now">The time.</param>
     public void Hold(bool held, TimeSpan now)
     {
         if (held == _held)

@@ -2,38 +2,34 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>The lists of a setWatches2.</summary>
+/// <summary>The watch lists in a setWatches2 request.</summary>
 internal enum WatchList
 {
-    /// <summary>One-shot, on a znode that was there.</summary>
+    /// <summary>One-shot watches on znodes that existed.</summary>
     Data,
 
-    /// <summary>One-shot, on a znode that was absent.</summary>
+    /// <summary>One-shot watches on znodes that did not exist.</summary>
     Exist,
 
-    /// <summary>One-shot, on the children.</summary>
+    /// <summary>One-shot watches on children.</summary>
     Child,
 
-    /// <summary>Persistent recursive.</summary>
+    /// <summary>Persistent recursive watches.</summary>
     PersistentRecursive,
 }
 
-/// <summary>
-/// Splits the watches to establish again into requests of about 128 KiB of path text, well below what a server takes in one frame.
-/// </summary>
+/// <summary>Splits the watches to restore into requests with about 128 KiB of paths each, well below a server's frame limit.</summary>
 /// <param name="relativeZxid">The last zxid seen, repeated in every request.</param>
 internal sealed class WatchBatches(long relativeZxid)
 {
-    /// <summary>Characters of paths per request.</summary>
+    /// <summary>The maximum total length of the paths in one request, in characters.</summary>
     public const int BatchLength = 128 * 1024;
 
     private readonly List<SetWatches2> _done = [];
     private List<string>[] _lists = NewLists();
     private int _length;
 
-    /// <summary>Adds a watch.</summary>
-    /// <param name="list">The list it belongs into.</param>
-    /// <param name="path">The path on the server.</param>
+    /// <summary>Adds a watch on a server path.</summary>
     public void Add(WatchList list, string path)
     {
         if (_length > 0 && _length + path.Length > BatchLength)
@@ -42,8 +38,7 @@ internal sealed class WatchBatches(long relativeZxid)
         _length += path.Length;
     }
 
-    /// <summary>Ends the last batch.</summary>
-    /// <returns>All batches.</returns>
+    /// <summary>Ends the last batch and returns all batches.</summary>
     public IReadOnlyList<SetWatches2> Build()
     {
         if (_length > 0)

@@ -22,10 +22,9 @@ internal sealed class WatchRegistry
     /// <summary>Whether every connection asks for <see cref="SiblingEvents"/>. Any thread may read it.</summary>
     public bool WantsSiblings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Adds a listener. It then reads (or adds the recursive watch), which arms the watch.</summary>
-    /// <param name="kind">What it wants to hear.</param>
-    /// <param name="path">Where, on the server.</param>
-    /// <param name="listener">The listener.</param>
+    /// <summary>
+    /// Adds a listener for a server path. The listener must then set the watch, with a read or a recursive watch request.
+    /// </summary>
     public void Add(WatchKind kind, string path, IWatchListener listener)
     {
         SortedDictionary<string, Entry> table = Table(kind);
@@ -38,10 +37,7 @@ internal sealed class WatchRegistry
         entry.Listeners.Add(listener);
     }
 
-    /// <summary>Removes a listener.</summary>
-    /// <param name="kind">What it heard.</param>
-    /// <param name="path">Where, on the server.</param>
-    /// <param name="listener">The listener.</param>
+    /// <summary>Removes a listener from a server path.</summary>
     /// <returns>True if the server's watch has no listeners left, so the caller must remove it.</returns>
     public bool Remove(WatchKind kind, string path, IWatchListener listener)
     {
@@ -56,30 +52,28 @@ internal sealed class WatchRegistry
         return entry.Arming != Arming.None && !_recursive.ContainsKey(path);
     }
 
-    /// <summary>Whether a read of this path may leave a one-shot watch.</summary>
-    /// <param name="path">The path on the server.</param>
-    /// <returns>False while a recursive watch stands on the very same path.</returns>
+    /// <summary>
+    /// Whether a read of this server path may set a one-shot watch. It may not while the same path has a recursive watch.
+    /// </summary>
     public bool MayArm(string path) => !HasRecursive(path);
 
-    /// <summary>A read that left a one-shot watch was answered.</summary>
-    /// <param name="kind">Data or children.</param>
-    /// <param name="path">The path on the server.</param>
-    /// <param name="absent">Whether the znode was absent.</param>
+    /// <summary>Records the response to a read that set a one-shot watch on a server path.</summary>
     /// <returns>True if the watch has no listeners left, so the caller must remove it.</returns>
     public bool Armed(WatchKind kind, string path, bool absent)
     {
         if (!Table(kind).TryGetValue(path, out Entry? entry))
             return !_recursive.ContainsKey(path);
 
-        // A recursive watch sent meanwhile has replaced this one, or stands beside it; either way it does the telling.
+        // A recursive watch that was sent meanwhile replaces this one or coexists with it. In both cases it delivers the events.
         if (!HasRecursive(path))
             entry.Arming = absent ? Arming.Absent : Arming.Present;
         return false;
     }
 
-    /// <summary>A recursive watch is about to be sent for a path: from here on no one-shot watch may follow it.</summary>
-    /// <param name="path">The path on the server.</param>
-    /// <returns>False if one stands there already, or was sent before: then this one's refusal means nothing.</returns>
+    /// <summary>
+    /// Records that a recursive watch is about to be sent for a server path. No one-shot watch may follow it on that path.
+    /// </summary>
+    /// <returns>False if a recursive watch is already set or in flight there. A rejection of this request must then be ignored.</returns>
     public bool RecursiveSent(string path)
     {
         if (!_recursive.TryGetValue(path, out Entry? entry) || entry.Arming != Arming.None)
@@ -116,7 +110,7 @@ internal sealed class WatchRegistry
     }
 
     /// <summary>Delivers an event to the listeners that it affects.</summary>
-    /// <param name="watchEvent">As it came, path on the server.</param>
+    /// <param name="watchEvent">The event as received, with the server's path.</param>
     public void Dispatch(in WatcherEvent watchEvent)
     {
         WatchEventType type = watchEvent.Type;
@@ -132,7 +126,7 @@ internal sealed class WatchRegistry
             return;
         }
 
-        // Children of a path with a recursive watch: their creation and deletion are the only news of its list.
+        // On a path with a recursive watch, child listeners have no watch of their own. Derive their event from a child's create or delete.
         string parent = ZnodePath.ParentOf(path);
         if (type != WatchEventType.NodeDataChanged && HasRecursive(parent))
             Fire(_children, parent, WatchEventType.NodeChildrenChanged, parent);
@@ -144,7 +138,7 @@ internal sealed class WatchRegistry
         }
     }
 
-    /// <summary>The connection is lost, and with it every watch on the server.</summary>
+    /// <summary>Notifies the listeners that the connection is lost, and with it every watch on the server.</summary>
     public void Suspended()
     {
         // These requests are resent. If their watches were also restored, an old server would close the connection before rejecting them.
@@ -158,16 +152,14 @@ internal sealed class WatchRegistry
             listener.OnSuspended();
     }
 
-    /// <summary>A connection stands again, and <see cref="Batches"/> was sent over it.</summary>
+    /// <summary>Notifies the listeners that the client has reconnected and sent <see cref="Batches"/>.</summary>
     public void Reconnected()
     {
         foreach (IWatchListener listener in AllListeners())
             listener.OnReconnected();
     }
 
-    /// <summary>What to establish again.</summary>
-    /// <param name="relativeZxid">The last zxid seen.</param>
-    /// <returns>Requests in order, each of a bounded size.</returns>
+    /// <summary>Returns the requests that restore the watches, each of bounded size. <c>relativeZxid</c> is the last zxid seen.</summary>
     public IReadOnlyList<SetWatches2> Batches(long relativeZxid)
     {
         var builder = new WatchBatches(relativeZxid);
