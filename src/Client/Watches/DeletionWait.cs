@@ -3,9 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Waits until a znode is absent, by a watch that getData leaves: if the znode is gone already, nothing stays behind on the server.
+/// Waits until a znode is deleted. It sets its watch with getData, which leaves no watch on the server if the znode is already gone.
 /// </summary>
-/// <param name="reads">Reads with watches.</param>
 internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaited
 {
     private static readonly TimeSpan AfterThrottling = TimeSpan.FromMilliseconds(100);
@@ -18,11 +17,11 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     /// <summary>The listing that came with the event that ended the wait, if any.</summary>
     public GetChildren2Response? Siblings { get; private set; }
 
-    /// <summary>Waits.</summary>
+    /// <summary>Waits until the znode is deleted.</summary>
     /// <param name="path">The znode.</param>
     /// <param name="cancellationToken">Removes the watch and cancels the wait.</param>
     /// <returns>A task that completes when the znode is absent.</returns>
-    /// <exception cref="SessionLostException">The session ended meanwhile.</exception>
+    /// <exception cref="SessionLostException">The session ended during the wait.</exception>
     public async ValueTask RunAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         SessionInfo session = await SessionAsync(cancellationToken);
@@ -72,7 +71,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     /// <inheritdoc/>
     public void OnSuspended()
     {
-        // Nothing to read from; the wait goes on.
+        // The wait continues, and reads again after the reconnect.
     }
 
     /// <inheritdoc/>
@@ -92,7 +91,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
 
     private static void ReleaseNotInline(object? wait) => NoInlineContext.Complete(static wait => wait.Release(), (DeletionWait)wait!);
 
-    // On purpose: see AwaitedRequest.
+    // Continuations deliberately run inline on the releasing thread, as in AwaitedRequest.
     private static TaskCompletionSource ContinuedWhereReleased() => new(TaskCreationOptions.None);
 
     private async ValueTask<SessionInfo> SessionAsync(CancellationToken cancellationToken)
@@ -116,7 +115,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp && _czxid is not null)
         {
-            // Not at the first look: until the next one another znode may have the name.
+            // The first read is not retried, because the path could be reused before the retry and the czxid is not known yet.
             await Task.Delay(AfterThrottling, reads.Loop.Time.Pauses, cancellationToken);
             Release();
             return true;

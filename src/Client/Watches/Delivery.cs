@@ -3,9 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Hands values to one observer, one at a time, on the thread pool. What waits is the subclass's business; it must keep it bounded.
+/// Delivers values to one observer, one at a time, on the thread pool. The subclass buffers the pending values and must bound that buffer.
 /// </summary>
-/// <typeparam name="T">The values.</typeparam>
 internal abstract class Delivery<T> : IThreadPoolWorkItem
 {
     private readonly IObserver<T> _observer;
@@ -16,9 +15,7 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
     private bool _ending;
     private Exception? _error;
 
-    /// <summary>Makes the delivery.</summary>
-    /// <param name="observer">The observer; one that pulls fetches for itself.</param>
-    /// <param name="log">Where a throwing observer is told.</param>
+    /// <summary>Creates a delivery. A <c>PullObserver</c> is only notified, and takes the values itself.</summary>
     protected Delivery(IObserver<T> observer, ILogger log)
     {
         _observer = observer;
@@ -27,13 +24,13 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
         _puller?.Attach(this);
     }
 
-    /// <summary>Guards everything that waits.</summary>
+    /// <summary>Guards the pending values.</summary>
     protected Lock Gate { get; } = new();
 
-    /// <summary>Whether nothing more will be handed over.</summary>
+    /// <summary>Whether delivery has stopped permanently.</summary>
     public bool IsStopped => Volatile.Read(ref _stopped);
 
-    /// <summary>Ends the stream behind what waits.</summary>
+    /// <summary>Ends the stream after the pending values.</summary>
     /// <param name="error">The error, or null for completion.</param>
     public void Complete(Exception? error = null)
     {
@@ -45,7 +42,7 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Hands nothing over any more; a call that runs just now may still end.</summary>
+    /// <summary>Stops delivery. A call to the observer that is in progress may still finish.</summary>
     public void Stop() => Volatile.Write(ref _stopped, true);
 
     /// <inheritdoc/>
@@ -87,10 +84,7 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Fetches the next value.</summary>
-    /// <param name="value">The value.</param>
-    /// <param name="ended">Whether none will come any more.</param>
-    /// <returns>Whether there is one.</returns>
+    /// <summary>Takes the next pending value for a pulling observer. <c>ended</c> is true if there is none and no more will come.</summary>
     public bool TryPull(out T value, out bool ended)
     {
         lock (Gate)
@@ -104,17 +98,15 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
     /// <summary>The error that ended the stream, if one did.</summary>
     public Exception? Error => Volatile.Read(ref _error);
 
-    /// <summary>Takes the next value. Called under <see cref="Gate"/>.</summary>
-    /// <param name="value">The value.</param>
-    /// <returns>False if none waits.</returns>
+    /// <summary>Takes the next pending value, or returns false if there is none. Called under <see cref="Gate"/>.</summary>
     protected abstract bool TryTake(out T value);
 
-    /// <summary>The observer threw and gets nothing more.</summary>
+    /// <summary>Called after the observer has thrown. It receives no further values.</summary>
     protected virtual void Failed()
     {
     }
 
-    /// <summary>Something waits. Called under <see cref="Gate"/>.</summary>
+    /// <summary>Schedules the delivery of pending values. Called under <see cref="Gate"/>.</summary>
     protected void Schedule()
     {
         _puller?.Notify();

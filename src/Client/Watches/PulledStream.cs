@@ -1,12 +1,9 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// The twin of an observable for <c>await foreach</c>. What the loop is too slow for stays where it is merged for slow subscribers;
-/// nothing piles up here.
+/// Adapts an observable for <c>await foreach</c>. It has no buffer of its own: if the loop falls behind, the values stay in the
+/// subscription's delivery, which merges them as for any slow subscriber.
 /// </summary>
-/// <typeparam name="T">The values.</typeparam>
-/// <param name="stream">The observable.</param>
-/// <param name="cancellationToken">Ends every enumeration.</param>
 internal sealed class PulledStream<T>(IObservable<T> stream, CancellationToken cancellationToken) : IAsyncEnumerable<T>
 {
     /// <inheritdoc/>
@@ -43,8 +40,7 @@ internal sealed class PulledStream<T>(IObservable<T> stream, CancellationToken c
     }
 }
 
-/// <summary>An observer that fetches values itself when it is told that there are some.</summary>
-/// <typeparam name="T">The values.</typeparam>
+/// <summary>An observer that is notified of pending values and pulls them itself.</summary>
 internal sealed class PullObserver<T> : IObserver<T>
 {
     private readonly Lock _gate = new();
@@ -54,19 +50,17 @@ internal sealed class PullObserver<T> : IObserver<T>
     /// <summary>The error that ended the stream, if one did.</summary>
     public Exception? Error => _source?.Error;
 
-    /// <summary>Names the source; once.</summary>
-    /// <param name="source">Where to fetch.</param>
+    /// <summary>Sets the delivery to pull from. Called once.</summary>
     public void Attach(Delivery<T> source) => _source = source;
 
-    /// <summary>There may be something to fetch.</summary>
+    /// <summary>Signals that a value may be available.</summary>
     public void Notify()
     {
         lock (_gate)
             _available.TrySetResult();
     }
 
-    /// <summary>Completes when there may be something that was not there at this call.</summary>
-    /// <returns>A task.</returns>
+    /// <summary>Returns a task that completes at the next notification after this call.</summary>
     public Task NextAsync()
     {
         lock (_gate)
@@ -77,10 +71,7 @@ internal sealed class PullObserver<T> : IObserver<T>
         }
     }
 
-    /// <summary>Fetches.</summary>
-    /// <param name="value">The value.</param>
-    /// <param name="ended">Whether none will come any more.</param>
-    /// <returns>Whether there is one.</returns>
+    /// <summary>Takes the next pending value. <c>ended</c> is true if there is none and no more will come.</summary>
     public bool TryPull(out T value, out bool ended)
     {
         if (_source is { } source)

@@ -4,20 +4,19 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Hands changes of a subtree to one observer. Within the bound every change is delivered; beyond it changes of one path are merged from
-/// the first's before to the last's after, so that the observer always ends with the true state, like after a fresh reading.
+/// Delivers the changes of a subtree to one observer. Up to the bound, every change is delivered. Above it, the changes of one path are
+/// merged into one from the earliest state to the latest, so the observer still ends with the current state.
 /// </summary>
-/// <param name="bound">Changes kept apart.</param>
+/// <param name="bound">The number of pending changes at which merging starts.</param>
 /// <param name="observer">The observer.</param>
-/// <param name="log">Where a throwing observer is told.</param>
-/// <param name="onFailed">Called if it threw.</param>
+/// <param name="log">Logs an exception from the observer.</param>
+/// <param name="onFailed">Called after the observer has thrown.</param>
 internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, ILogger log, Action onFailed) : Delivery<TreeChange>(observer, log)
 {
     private readonly LinkedList<TreeChange> _waiting = [];
     private readonly Dictionary<ZnodePath, LinkedListNode<TreeChange>> _latest = [];
 
-    /// <summary>Adds a change.</summary>
-    /// <param name="change">The change.</param>
+    /// <summary>Queues a change for delivery.</summary>
     public void Add(TreeChange change)
     {
         lock (Gate)
@@ -49,7 +48,7 @@ internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, IL
 
     private void Append(TreeChange change)
     {
-        // Markers of a gap would pile up under a flapping connection: of two in a row the later one says it all.
+        // Keep only the later of two consecutive gap markers, so that they do not accumulate on an unstable connection.
         if (change.Kind >= TreeChangeKind.Suspended && _waiting.Last?.Value.Kind >= TreeChangeKind.Suspended)
             _waiting.RemoveLast();
         LinkedListNode<TreeChange> added = _waiting.AddLast(change);
@@ -75,7 +74,7 @@ internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, IL
 
         if (before is not null && after is not null && TreeCopy.IsAnother(before, after))
         {
-            // Another znode of the same name: both ends are shown.
+            // The znode was re-created, so report both the delete and the create.
             earlier.Value = new(TreeChangeKind.Deleted, change.Path, before, null);
             _latest[change.Path] = _waiting.AddLast(new TreeChange(TreeChangeKind.Created, change.Path, null, after));
             return;

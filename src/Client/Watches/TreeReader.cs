@@ -3,29 +3,27 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Reads a subtree level by level, many znodes at a time over one connection.</summary>
-/// <param name="reads">Reads, with watches where asked.</param>
+/// <summary>Reads a subtree level by level, with many pipelined requests.</summary>
+/// <param name="reads">Performs the reads, with or without watches.</param>
 /// <param name="root">The subtree's root, from which depth counts.</param>
-/// <param name="maxDepth">Levels below the root.</param>
+/// <param name="maxDepth">The number of levels to read under the root.</param>
 internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDepth)
 {
     /// <summary>The maximum number of znodes that are read concurrently.</summary>
     public const int AtOnce = 256;
 
-    /// <summary>Znodes with listeners of their own.</summary>
+    /// <summary>The paths for which data and child listeners are registered.</summary>
     public ConcurrentDictionary<ZnodePath, bool> Listening { get; } = new();
 
-    /// <summary>How deep a path lies below the root.</summary>
-    /// <param name="path">At or below the root.</param>
-    /// <returns>0 for the root.</returns>
+    /// <summary>Returns the depth of a path in the subtree. The root has depth 0.</summary>
     public int DepthOf(ZnodePath path) => Slashes(path) - Slashes(root);
 
-    /// <summary>Reads everything from a path down.</summary>
-    /// <param name="from">Where to begin.</param>
-    /// <param name="listener">Gets one-shot watches on everything read; null for none.</param>
+    /// <summary>Reads a znode and its descendants.</summary>
+    /// <param name="from">The first znode to read.</param>
+    /// <param name="listener">The listener for one-shot watches on every znode that is read, or null to set no watches.</param>
     /// <param name="skips">Selects descendants whose subtrees are not read.</param>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>What is there and readable.</returns>
+    /// <param name="cancellationToken">Cancels the reads.</param>
+    /// <returns>The znodes that exist and are readable.</returns>
     public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> ReadAsync(
         ZnodePath from, IWatchListener? listener, Func<ZnodePath, bool> skips, CancellationToken cancellationToken)
     {
@@ -43,8 +41,6 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
     }
 
     /// <summary>Reads one znode without setting a watch.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>The znode, or null if it is absent or is an unreadable descendant of the root.</returns>
     public async Task<Znode?> ReadDataAsync(ZnodePath path, CancellationToken cancellationToken)
     {
@@ -78,14 +74,14 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
                 ? reads.Operations.TryGetAsync(path, cancellationToken).AsTask()
                 : reads.GetAsync(path, cancellationToken).AsTask();
 
-            // Together: if both fail, neither goes unobserved.
+            // Await both together, so that neither exception goes unobserved if both fail.
             await Task.WhenAll(reading, children);
             Znode? znode = await reading;
             ZnodeChildren? list = await children;
             if (znode is null)
                 return;
 
-            // It was made between the two reads. A list that was refused has left no watch; if it is gone again, the watch on its data tells.
+            // The znode was created between the reads, and the failed listing set no watch. If it is gone again, its data watch fires.
             if (goesDeeper && list is null)
                 list = await ChildrenAsync(path, listener, cancellationToken);
             read[path] = znode;
@@ -94,7 +90,7 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         }
         catch (AccessDeniedException) when (path != root)
         {
-            // Not readable is not there, below the root; the root itself must be readable.
+            // An unreadable descendant is treated as absent. Only the root must be readable.
         }
     }
 

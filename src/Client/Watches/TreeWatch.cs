@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Follows a subtree for one subscriber: one persistent recursive watch and a copy of the tree, or, on servers that do not know such
-/// watches, one-shot watches on every znode. Events only say where to look; what is reported is the difference of what was read.
+/// Watches a subtree for one subscriber with a persistent recursive watch, or with one-shot watches on every znode if the server lacks
+/// recursive watches. Events only select the paths to read. The reported changes come from comparing those reads with a copy of the tree.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer, and its wait handle is never used.")]
 internal sealed class TreeWatch : WatchPump
@@ -27,12 +27,6 @@ internal sealed class TreeWatch : WatchPump
     private bool _initialized;
     private bool _gap;
 
-    /// <summary>Makes the watch.</summary>
-    /// <param name="reads">Reads with watches.</param>
-    /// <param name="root">The subtree's root.</param>
-    /// <param name="options">Depth and buffer.</param>
-    /// <param name="observer">The observer.</param>
-    /// <param name="log">Where a throwing observer is told.</param>
     public TreeWatch(WatchedReads reads, ZnodePath root, TreeObserveOptions options, IObserver<TreeChange> observer, ILogger log)
         : base(reads.Loop.Time)
     {
@@ -44,22 +38,21 @@ internal sealed class TreeWatch : WatchPump
         _reader = new(reads, root, _maxDepth);
     }
 
-    /// <summary>Starts following.</summary>
+    /// <summary>Starts the watch.</summary>
     public void Start()
     {
         _reads.Add(WatchKind.Recursive, _root, this);
         Signal(WatchSignals.Changed);
     }
 
-    /// <summary>Ends on the subscriber's wish.</summary>
+    /// <summary>Ends the watch because the subscriber has unsubscribed or thrown.</summary>
     public void Stop()
     {
         _delivery.Stop();
         End(null);
     }
 
-    /// <summary>Ends for the subscriber.</summary>
-    /// <param name="error">Null for completion.</param>
+    /// <summary>Ends the watch, and then the subscriber's stream with the error, or normally if the error is null.</summary>
     public void End(Exception? error)
     {
         StopPump();
@@ -99,7 +92,7 @@ internal sealed class TreeWatch : WatchPump
         }
         finally
         {
-            // What was still being read when the subscriber left has added listeners behind the end.
+            // Reads that were in flight when the watch ended may have added listeners afterward.
             if (HasEnded)
                 StopListening();
         }
@@ -117,7 +110,7 @@ internal sealed class TreeWatch : WatchPump
             return;
         if (Interlocked.Exchange(ref _isDisarmed, false))
         {
-            // Changes may have been missed: everything is read again, under a new watch. One-shot watches come with the reading.
+            // Changes may have been missed, so set a new recursive watch and read everything. One-shot watches are set by the reads.
             _armed &= !_recursive;
             _gap |= _initialized;
         }
@@ -146,7 +139,7 @@ internal sealed class TreeWatch : WatchPump
         if (reply.Error == ErrorCode.Ok)
             return;
 
-        // The refusal has told this one too.
+        // The rejection also called OnDisarmed on this listener. Clear that flag, because the following reads set one-shot watches.
         _recursive = false;
         Volatile.Write(ref _isDisarmed, false);
         _log.RecursiveWatchMissing(_root.Value);
@@ -154,7 +147,7 @@ internal sealed class TreeWatch : WatchPump
 
     private async ValueTask ReadAllAsync(CancellationToken cancellationToken)
     {
-        // Until it has succeeded, a failure must lead here again and not to single paths.
+        // Keep the gap open until the read succeeds, so that a failure repeats the full read instead of reading single paths.
         bool first = !_initialized;
         _gap |= !first;
         IReadOnlyDictionary<ZnodePath, Znode> read = await _reader.ReadAsync(_root, _recursive ? null : this, static _ => false, cancellationToken);
@@ -214,7 +207,7 @@ internal sealed class TreeWatch : WatchPump
             ForgetAbsent();
     }
 
-    // Without recursive watches every znode has listeners of its own; those of vanished ones go, except the root's.
+    // Without recursive watches, each znode has its own listeners. Remove those of deleted znodes, except the root's.
     private void ForgetAbsent()
     {
         foreach (ZnodePath path in _reader.Listening.Keys)

@@ -3,14 +3,9 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Hands the newest view to one observer; views it was too slow for are merged. Two things are never merged away: that the znode was
-/// replaced by another one of the same name, and that there was a gap.
+/// Delivers the latest view to one observer, and merges views if the observer falls behind. Merging never hides that the znode was
+/// re-created or that there was a gap. <c>onFailed</c> is called after the observer has thrown.
 /// </summary>
-/// <typeparam name="TView">The view.</typeparam>
-/// <param name="traits">What to know about it.</param>
-/// <param name="observer">The observer.</param>
-/// <param name="log">Where a throwing observer is told.</param>
-/// <param name="onFailed">Called if it threw.</param>
 internal sealed class ViewDelivery<TView>(ViewTraits<TView> traits, IObserver<TView> observer, ILogger log, Action onFailed)
     : Delivery<TView>(observer, log)
     where TView : class
@@ -18,8 +13,7 @@ internal sealed class ViewDelivery<TView>(ViewTraits<TView> traits, IObserver<TV
     private TView? _waiting;
     private TView? _delivered;
 
-    /// <summary>Shows a view.</summary>
-    /// <param name="view">The newest.</param>
+    /// <summary>Queues a view for delivery, replacing any pending one.</summary>
     public void Show(TView view)
     {
         lock (Gate)

@@ -2,26 +2,25 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>What the engine must know about a kind of view.</summary>
-/// <typeparam name="TView">The view.</typeparam>
+/// <summary>The operations that the watch engine needs on one type of view.</summary>
 internal abstract class ViewTraits<TView>
     where TView : class
 {
     /// <summary>
-    /// The transaction that created what is seen, and when: in replaced data its number may be another one's. Null while it is absent.
+    /// Returns the znode's czxid and ctime, or null if it is absent. A zxid alone can be reused after the servers' data is replaced.
     /// </summary>
     public abstract (long Czxid, long Ctime)? Identity(TView view);
 
-    /// <summary>Whether both show the same state.</summary>
+    /// <summary>Whether two views show the same state.</summary>
     public abstract bool SameState(TView left, TView right);
 
     /// <summary>The view's freshness.</summary>
     public abstract Freshness FreshnessOf(TView view);
 
-    /// <summary>The same view with another freshness.</summary>
+    /// <summary>Returns a copy of the view with the given freshness.</summary>
     public abstract TView With(TView view, Freshness freshness);
 
-    /// <summary>The view of the absent znode.</summary>
+    /// <summary>Returns a copy of the view in which the znode is absent.</summary>
     public abstract TView Absent(TView view);
 
     /// <summary>The identity of a znode. The root keeps its identity even if the chroot is deleted and created again.</summary>
@@ -31,7 +30,7 @@ internal abstract class ViewTraits<TView>
 /// <summary>Views of a znode.</summary>
 internal sealed class ZnodeViewTraits : ViewTraits<ZnodeView>
 {
-    /// <summary>The only one.</summary>
+    /// <summary>The shared instance.</summary>
     public static readonly ZnodeViewTraits Instance = new();
 
     /// <inheritdoc/>
@@ -56,7 +55,7 @@ internal sealed class ZnodeViewTraits : ViewTraits<ZnodeView>
 /// <summary>Views of children.</summary>
 internal sealed class ChildrenViewTraits : ViewTraits<ChildrenView>
 {
-    /// <summary>The only one.</summary>
+    /// <summary>The shared instance.</summary>
     public static readonly ChildrenViewTraits Instance = new();
 
     /// <inheritdoc/>

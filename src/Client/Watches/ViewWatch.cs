@@ -4,13 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Follows one path for all its subscribers: reads with a watch, shows what changed, reads again. Lives from the first subscription to
-/// the end of the last.
+/// Watches one path for all its subscribers. It reads with a watch, publishes the view if it changed, and reads again after each event. It
+/// exists from the first subscription until the last one ends.
 /// </summary>
-/// <typeparam name="TView">The view.</typeparam>
-/// <param name="traits">What to know about it.</param>
-/// <param name="time">Times the pause before a retry.</param>
-/// <param name="log">Where throwing observers are told.</param>
 internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime time, ILogger log) : WatchPump(time)
     where TView : class
 {
@@ -21,17 +17,14 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     private Exception? _error;
     private bool _gap;
 
-    /// <summary>Starts following.</summary>
+    /// <summary>Starts the watch.</summary>
     public void Start()
     {
         StartListening();
         Signal(WatchSignals.Changed);
     }
 
-    /// <summary>Adds a subscriber.</summary>
-    /// <param name="observer">The observer.</param>
-    /// <param name="onFailed">Called if it threw.</param>
-    /// <returns>Its delivery.</returns>
+    /// <summary>Adds a subscriber and sends it the latest view. <c>onFailed</c> is called after the observer has thrown.</summary>
     public ViewDelivery<TView> Add(IObserver<TView> observer, Action onFailed)
     {
         var delivery = new ViewDelivery<TView>(traits, observer, log, onFailed);
@@ -52,7 +45,6 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     }
 
     /// <summary>Removes a subscriber.</summary>
-    /// <param name="delivery">Its delivery.</param>
     public void Remove(ViewDelivery<TView> delivery)
     {
         delivery.Stop();
@@ -60,15 +52,14 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
             _subscribers.Remove(delivery);
     }
 
-    /// <summary>Ends everything.</summary>
-    /// <param name="error">For the subscribers that are left; null for completion.</param>
+    /// <summary>Ends the watch, and the remaining subscribers' streams with the error, or normally if the error is null.</summary>
     public void End(Exception? error)
     {
         StopPump();
         StopListening();
         lock (_subscribersGate)
         {
-            // For those who come while the end is told; the first one counts.
+            // Keep the first outcome for subscribers that arrive while the watch is ending.
             _error = _isOver ? _error : error;
             _isOver = true;
             foreach (ViewDelivery<TView> delivery in _subscribers)
@@ -102,15 +93,13 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     /// <inheritdoc/>
     protected override void OnFatal(Exception error) => End(error);
 
-    /// <summary>Registers with the session.</summary>
+    /// <summary>Registers the listener with the session.</summary>
     protected abstract void StartListening();
 
-    /// <summary>Unregisters.</summary>
+    /// <summary>Unregisters the listener.</summary>
     protected abstract void StopListening();
 
-    /// <summary>Reads with a watch.</summary>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>A view, live.</returns>
+    /// <summary>Reads with a watch and returns a live view.</summary>
     protected abstract ValueTask<TView> ReadAsync(CancellationToken cancellationToken);
 
     private void Show(TView view)
@@ -124,10 +113,7 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     }
 }
 
-/// <summary>Follows a znode.</summary>
-/// <param name="reads">Reads with watches.</param>
-/// <param name="path">The znode.</param>
-/// <param name="log">Where throwing observers are told.</param>
+/// <summary>Watches a znode's existence and data.</summary>
 internal sealed class ZnodeWatch(WatchedReads reads, ZnodePath path, ILogger log)
     : ViewWatch<ZnodeView>(ZnodeViewTraits.Instance, reads.Loop.Time, log)
 {
@@ -142,10 +128,7 @@ internal sealed class ZnodeWatch(WatchedReads reads, ZnodePath path, ILogger log
         new(path, await reads.GetAsync(path, cancellationToken), Freshness.Live);
 }
 
-/// <summary>Follows the children of a znode; while it is absent, its creation.</summary>
-/// <param name="reads">Reads with watches.</param>
-/// <param name="path">The parent.</param>
-/// <param name="log">Where throwing observers are told.</param>
+/// <summary>Watches the children of a znode. While the znode is absent, it watches for its creation.</summary>
 internal sealed class ChildrenWatch(WatchedReads reads, ZnodePath path, ILogger log)
     : ViewWatch<ChildrenView>(ChildrenViewTraits.Instance, reads.Loop.Time, log)
 {

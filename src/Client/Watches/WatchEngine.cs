@@ -6,8 +6,6 @@ namespace Coordination.Client;
 /// <summary>
 /// Serves all watch streams. Subscribers to a path share one watch, which exists only while it has subscribers.
 /// </summary>
-/// <param name="reads">Reads with watches.</param>
-/// <param name="log">Where throwing observers are told.</param>
 internal sealed class WatchEngine(WatchedReads reads, ILogger log)
 {
     private readonly Lock _gate = new();
@@ -17,25 +15,15 @@ internal sealed class WatchEngine(WatchedReads reads, ILogger log)
     private bool _closed;
     private Exception? _error;
 
-    /// <summary>Follows a znode.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="observer">The observer.</param>
-    /// <returns>Ends it.</returns>
+    /// <summary>Subscribes to a znode's existence and data.</summary>
     public IDisposable Subscribe(ZnodePath path, IObserver<ZnodeView> observer) =>
         Subscribe(_znodes, path, static (engine, at) => new ZnodeWatch(engine.Reads, at, engine.Log), observer);
 
-    /// <summary>Follows children.</summary>
-    /// <param name="path">The parent.</param>
-    /// <param name="observer">The observer.</param>
-    /// <returns>Ends it.</returns>
+    /// <summary>Subscribes to a znode's children.</summary>
     public IDisposable Subscribe(ZnodePath path, IObserver<ChildrenView> observer) =>
         Subscribe(_children, path, static (engine, at) => new ChildrenWatch(engine.Reads, at, engine.Log), observer);
 
-    /// <summary>Follows a subtree.</summary>
-    /// <param name="root">Its root.</param>
-    /// <param name="options">Depth and buffer.</param>
-    /// <param name="observer">The observer.</param>
-    /// <returns>Ends it.</returns>
+    /// <summary>Subscribes to a subtree. Each subscriber gets its own watch.</summary>
     public IDisposable Subscribe(ZnodePath root, TreeObserveOptions options, IObserver<TreeChange> observer)
     {
         var tree = new TreeWatch(reads, root, options, observer, log);
@@ -59,8 +47,9 @@ internal sealed class WatchEngine(WatchedReads reads, ILogger log)
         });
     }
 
-    /// <summary>Ends every stream, those too that are asked for later. The first end counts.</summary>
-    /// <param name="error">Null for completion.</param>
+    /// <summary>
+    /// Ends all current and future streams with the error, or normally if it is null. The first call decides the outcome.
+    /// </summary>
     public void Close(Exception? error)
     {
         ViewWatch<ZnodeView>[] znodes;
@@ -121,7 +110,7 @@ internal sealed class WatchEngine(WatchedReads reads, ILogger log)
         return ending;
     }
 
-    // The observer may throw before its subscription is complete: the gate waits for that.
+    // The observer can throw before Subscribe has assigned its subscription. Taking the lock waits for that assignment.
     private void EndFailed(Func<Ending> ending)
     {
         lock (_gate)

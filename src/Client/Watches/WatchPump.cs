@@ -3,14 +3,14 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>What a pump was told since it looked last.</summary>
+/// <summary>The notifications that a pump has received since its last step.</summary>
 [Flags]
 internal enum WatchSignals
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No notification is pending.</summary>
     None = 0,
 
-    /// <summary>Read again.</summary>
+    /// <summary>The watched state may have changed. Read it again.</summary>
     Changed = 1,
 
     /// <summary>The connection is lost.</summary>
@@ -21,7 +21,7 @@ internal enum WatchSignals
 }
 
 /// <summary>
-/// Turns the session thread's notes into work on the pool, one step at a time: however many notes come, they are worked off as one.
+/// Processes notifications from the I/O thread on the thread pool, one step at a time. Each step handles all pending notifications.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer, and its wait handle is never used.")]
 internal abstract class WatchPump(ClientTime time) : IWatchListener
@@ -51,7 +51,7 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     /// <inheritdoc/>
     public void OnReconnected()
     {
-        // The first connection ends no gap.
+        // The first connection is not a reconnect, because no events were missed before it.
         Signal(_missed ? WatchSignals.Reconnected : WatchSignals.Changed);
         _missed = false;
     }
@@ -59,8 +59,7 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     /// <inheritdoc/>
     public virtual void OnDisarmed() => Signal(WatchSignals.Changed);
 
-    /// <summary>Notes something.</summary>
-    /// <param name="signals">What.</param>
+    /// <summary>Records signals, and starts the pump if it is idle.</summary>
     protected void Signal(WatchSignals signals)
     {
         lock (_gate)
@@ -68,7 +67,7 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
             // A suspension discards earlier signals, including a reconnect. A reconnect after a suspension ends the gap.
             _signals = signals == WatchSignals.Suspended ? WatchSignals.Suspended : _signals | signals;
 
-            // Its reads would wait for the next connection, and all that time the stream would call itself live. The callbacks run on the pool.
+            // Cancel the step, or the stream would appear live while its reads wait for a connection. Callbacks run on the thread pool.
             if (signals == WatchSignals.Suspended)
                 _ = _step?.CancelAsync();
             if (_running || _stopped)
@@ -82,14 +81,12 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     /// <summary>Ends the pump.</summary>
     protected void StopPump() => Volatile.Write(ref _stopped, true);
 
-    /// <summary>Works off what was noted.</summary>
-    /// <param name="signals">All notes since the last step.</param>
-    /// <param name="suspended">Fires when the connection is lost; the next steps hear of that, and of the next connection.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Processes the pending signals.</summary>
+    /// <param name="signals">All signals since the last step.</param>
+    /// <param name="suspended">Canceled when the connection is lost. Later steps receive the suspension and the reconnect.</param>
     protected abstract Task StepAsync(WatchSignals signals, CancellationToken suspended);
 
-    /// <summary>The pump met an error that no reconnect cures.</summary>
-    /// <param name="error">The error.</param>
+    /// <summary>Called when a step fails with an error that a reconnect cannot fix.</summary>
     protected abstract void OnFatal(Exception error);
 
     private async Task RunAsync()
@@ -125,7 +122,7 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
             }
             catch (Exception e) when (Refusal.IsTransient(e))
             {
-                // The next connection says so; the pause is for a failure that came without a break.
+                // A reconnect signals the pump anyway. The delayed retry covers failures that leave the connection open.
                 await Task.Delay(RetryPause, time.Pauses);
                 lock (_gate)
                     _signals |= WatchSignals.Changed;

@@ -2,9 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>An observable made of a function.</summary>
-/// <typeparam name="T">The values.</typeparam>
-/// <param name="subscribe">Adds an observer.</param>
+/// <summary>An observable that delegates each subscription to a function.</summary>
 internal sealed class WatchStream<T>(Func<IObserver<T>, IDisposable> subscribe) : IObservable<T>
 {
     /// <inheritdoc/>
@@ -15,10 +13,7 @@ internal sealed class WatchStream<T>(Func<IObserver<T>, IDisposable> subscribe) 
     }
 }
 
-/// <summary>Delivers nothing but an error.</summary>
-/// <typeparam name="T">The values that never come.</typeparam>
-/// <param name="observer">The observer.</param>
-/// <param name="log">Where a throwing observer is told.</param>
+/// <summary>A delivery without values, which only reports an error.</summary>
 internal sealed class FailedDelivery<T>(IObserver<T> observer, ILogger log) : Delivery<T>(observer, log)
 {
     /// <inheritdoc/>

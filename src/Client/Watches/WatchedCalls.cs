@@ -3,16 +3,16 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// A read that leaves a one-shot watch unless a recursive one stands on the same path. Which of the two is decided when the request is
-/// written, not when it is queued: in between, a recursive watch may have been sent.
+/// A read that sets a one-shot watch unless the path has a recursive watch. This is decided when the request is written, because a
+/// recursive watch may be sent while the request is queued.
 /// </summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The reply.</typeparam>
 /// <param name="loop">Used to remove a watch that has no listeners.</param>
 /// <param name="type">The operation.</param>
-/// <param name="kind">The watch.</param>
+/// <param name="kind">The kind of watch to set.</param>
 /// <param name="serverPath">The path on the server.</param>
-/// <param name="make">Makes the request with or without the watch.</param>
+/// <param name="make">Builds the request, with or without the watch.</param>
 /// <param name="path">The application's path.</param>
 internal sealed class WatchedCall<TRequest, TResponse>(
     SessionLoop loop, OpCode type, WatchKind kind, string serverPath, Func<string, bool, TRequest> make, ZnodePath path)
@@ -38,7 +38,7 @@ internal sealed class WatchedCall<TRequest, TResponse>(
         if (error == ErrorCode.Ok)
             Found?.Invoke(response);
 
-        // Only exists leaves a watch on an absent znode; a refused read leaves none.
+        // Only exists sets a watch on an absent znode. Any other failed read sets none.
         bool absent = error == ErrorCode.NoNode;
         if (!_watched || (error != ErrorCode.Ok && !(absent && Type == OpCode.Exists)))
             return;
@@ -68,20 +68,16 @@ internal sealed class AddRecursiveWatchCall(string serverPath, ZnodePath path) :
     }
 }
 
-/// <summary>Reads that leave watches.</summary>
-/// <param name="operations">The operations.</param>
+/// <summary>Performs reads that set watches, and registers their listeners.</summary>
 internal sealed class WatchedReads(ZnodeOperations operations)
 {
     /// <summary>The operations.</summary>
     public ZnodeOperations Operations => operations;
 
-    /// <summary>The session's thread.</summary>
+    /// <summary>The session's I/O loop.</summary>
     public SessionLoop Loop => operations.Loop;
 
-    /// <summary>Reads a znode and leaves a data watch on it, present or absent.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="cancellationToken">Abandons the wait.</param>
-    /// <returns>The znode, or null.</returns>
+    /// <summary>Reads a znode, or returns null if it is absent. Sets a data watch in both cases.</summary>
     public async ValueTask<Znode?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         while (true)
@@ -100,7 +96,7 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         }
     }
 
-    /// <summary>Reads a znode and leaves a data watch if it is there, nothing if not.</summary>
+    /// <summary>Reads a znode, and sets a data watch only if it exists.</summary>
     /// <param name="path">The znode.</param>
     /// <param name="cancellationToken">Abandons the wait.</param>
     /// <param name="found">Receives the response under the I/O lock if the znode exists.</param>
@@ -122,10 +118,7 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         };
     }
 
-    /// <summary>Lists children and leaves a child watch; null, and no watch, if the parent is absent.</summary>
-    /// <param name="path">The parent.</param>
-    /// <param name="cancellationToken">Abandons the wait.</param>
-    /// <returns>The children, or null.</returns>
+    /// <summary>Lists children and sets a child watch. Returns null and sets no watch if the parent is absent.</summary>
     public async ValueTask<ZnodeChildren?> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         string serverPath = operations.Paths.ToServer(path);
@@ -154,24 +147,18 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         });
     }
 
-    /// <summary>Starts to listen.</summary>
-    /// <param name="kind">To what.</param>
-    /// <param name="path">Where.</param>
-    /// <param name="listener">Who.</param>
+    /// <summary>Registers a listener. This does not set a watch on the server.</summary>
     public void Add(WatchKind kind, ZnodePath path, IWatchListener listener) =>
         Loop.Post(() => Loop.Watches.Add(kind, operations.Paths.ToServer(path), listener));
 
     /// <summary>Removes a listener, and the server's watch if it was the last one.</summary>
-    /// <param name="kind">To what.</param>
-    /// <param name="path">Where.</param>
-    /// <param name="listener">Who.</param>
     public void Remove(WatchKind kind, ZnodePath path, IWatchListener listener) => Loop.Post(() =>
     {
         string serverPath = operations.Paths.ToServer(path);
         if (!Loop.Watches.Remove(kind, serverPath, listener))
             return;
 
-        // Type 5 is unknown below 3.9, where a path has one mode anyway; "any" suits all, and one-shot listeners were told to read again.
+        // Servers before 3.9 lack watcher type 5 and keep one mode per path. Any works on all versions, and one-shot listeners read again.
         Loop.Send(InternalRequests.RemoveWatches(serverPath, kind switch
         {
             WatchKind.Data => WatcherType.Data,
