@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Chooses the ACL for a create that specifies none: the callback's result for the path, or else the default.</summary>
-/// <param name="general">The general one.</param>
-/// <param name="choose">The choice by path; null for none.</param>
+/// <param name="general">The default ACL.</param>
+/// <param name="choose">The callback that chooses an ACL by path, or null.</param>
 internal sealed class AccessLists(DefaultAccess general, Func<ZnodePath, IReadOnlyList<Acl>?>? choose)
 {
     private static readonly IReadOnlyList<Acl> CreatorAndReaders = [.. Acl.Creator, .. Acl.ReadOnly];
@@ -16,10 +16,10 @@ internal sealed class AccessLists(DefaultAccess general, Func<ZnodePath, IReadOn
         _ => Acl.Open,
     };
 
-    /// <summary>Chooses.</summary>
+    /// <summary>Returns the ACL for a create.</summary>
     /// <param name="path">The application's path.</param>
-    /// <param name="wanted">What the create itself says; null for nothing.</param>
-    /// <returns>The list. Never the application's own object: that is its code, and would run, or change, while the request is written.</returns>
+    /// <param name="wanted">The ACL that the create specifies, or null.</param>
+    /// <returns>The default, or a copy of the application's list, which could otherwise run user code or change during the write.</returns>
     public IReadOnlyList<Acl> For(ZnodePath path, IReadOnlyList<Acl>? wanted) =>
         (wanted ?? choose?.Invoke(path)) is { } own ? [.. own] : _general;
 }

@@ -6,29 +6,26 @@ namespace Coordination.Client;
 [Flags]
 internal enum Answers
 {
-    /// <summary>Only success is an answer.</summary>
+    /// <summary>Only success is expected.</summary>
     None = 0,
 
-    /// <summary>There is no such znode, or no parent.</summary>
+    /// <summary>The znode or its parent does not exist.</summary>
     Absent = 1,
 
-    /// <summary>There is such a znode already.</summary>
+    /// <summary>The znode already exists.</summary>
     Exists = 2,
 
-    /// <summary>The version is another one.</summary>
+    /// <summary>The version does not match.</summary>
     OtherVersion = 4,
 
-    /// <summary>The server is too old for the request, and there is another way.</summary>
+    /// <summary>The server is too old for the request, and the client has a fallback.</summary>
     Unknown = 8,
 }
 
-/// <summary>Reads <see cref="Answers"/>.</summary>
+/// <summary>Extension methods for <see cref="Answers"/>.</summary>
 internal static class AnswersExtensions
 {
-    /// <summary>Whether a code is an answer.</summary>
-    /// <param name="answers">What is one.</param>
-    /// <param name="code">The server's word.</param>
-    /// <returns>Whether it is.</returns>
+    /// <summary>Whether the server's error code is one of the expected results. Success always is.</summary>
     public static bool Include(this Answers answers, ErrorCode code) => code switch
     {
         ErrorCode.Ok => true,

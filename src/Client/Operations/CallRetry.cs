@@ -5,16 +5,16 @@ using Polly;
 namespace Coordination.Client;
 
 /// <summary>
-/// Makes calls again that certainly had no effect. How often is for the application's pipeline to say; which calls those are is not, so every
-/// other failure passes through it in the guise of a result.
+/// Retries calls that certainly had no effect. The application's pipeline decides how often, but not which failures are safe to retry. All
+/// other failures pass through the pipeline wrapped as results, so that it does not retry them.
 /// </summary>
 internal sealed class CallRetry
 {
     private readonly ResiliencePipeline _pipeline;
 
     /// <summary>Builds the pipeline.</summary>
-    /// <param name="configure">The application's choice.</param>
-    /// <param name="time">Times the pauses.</param>
+    /// <param name="configure">The application's pipeline configuration.</param>
+    /// <param name="time">The clock for retry delays.</param>
     public CallRetry(Action<ResiliencePipelineBuilder> configure, TimeProvider time)
     {
         var builder = new ResiliencePipelineBuilder { TimeProvider = time };
@@ -22,12 +22,7 @@ internal sealed class CallRetry
         _pipeline = builder.Build();
     }
 
-    /// <summary>Makes a call.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="parts">Its first argument.</param>
-    /// <param name="arguments">Its second.</param>
-    /// <param name="cancellationToken">The caller's; ends the pauses too.</param>
-    /// <returns>The call's result.</returns>
+    /// <summary>Runs a call through the pipeline. The caller's token also cancels the delays between attempts.</summary>
     public async ValueTask<TResult> RunAsync<TArguments, TResult>(
         Func<ClientParts, TArguments, CancellationToken, ValueTask<TResult>> call,
         ClientParts parts,

@@ -3,8 +3,8 @@ using System.Runtime.ExceptionServices;
 namespace Coordination.Client;
 
 /// <summary>
-/// Runs calls of a client on the thread of a caller who cannot await, because an interface leaves no choice. Every step of the client comes
-/// back to that thread, which has nothing else to do. So it needs none of the pool, whose threads may all be waiting for the same thing.
+/// Runs client calls on the thread of a caller that must implement a synchronous interface. Every continuation is posted back to that
+/// blocked thread, so the call does not need the thread pool, whose threads may all be blocked in the same way.
 /// </summary>
 internal sealed class CallingThread : SynchronizationContext
 {
@@ -15,10 +15,7 @@ internal sealed class CallingThread : SynchronizationContext
     {
     }
 
-    /// <summary>Runs something to its end.</summary>
-    /// <typeparam name="T">The result.</typeparam>
-    /// <param name="work">Awaits members of the client and nothing else.</param>
-    /// <returns>The result.</returns>
+    /// <summary>Runs asynchronous work to completion on this thread. The work must await only members of the client.</summary>
     public static T Run<T>(Func<Task<T>> work)
     {
         SynchronizationContext? before = Current;
@@ -67,7 +64,7 @@ internal sealed class CallingThread : SynchronizationContext
             }
         }
 
-        // What the call has set in motion, and goes on without it.
+        // Background work that the call started can outlive it, and continues on the thread pool.
         ThreadPool.QueueUserWorkItem(static late => late.Step(late.State), (Step: d, State: state), preferLocal: false);
     }
 

@@ -11,18 +11,10 @@ internal static class ChrootCreator
     private static readonly CreateOptions Persistent = new();
 
     /// <summary>Makes sure that the chroot exists on the server.</summary>
-    /// <param name="operations">The operations, which know the chroot.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>A task.</returns>
     public static ValueTask EnsureAsync(ZnodeOperations operations, CancellationToken cancellationToken) =>
         EnsureAsync(operations, [], Persistent, cancellationToken);
 
-    /// <summary>Makes sure that the chroot exists on the server, and gives it data and an ACL if this call creates it.</summary>
-    /// <param name="operations">The operations, which know the chroot.</param>
-    /// <param name="data">The data of the chroot.</param>
-    /// <param name="options">Supplies its ACL.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Creates the chroot if it is missing, with the given data and the ACL from the options.</summary>
     public static async ValueTask EnsureAsync(ZnodeOperations operations, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
         string chroot = operations.Paths.Chroot;

@@ -2,12 +2,12 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Create. Never sent twice: a second one would be a second znode.</summary>
+/// <summary>A create request. It is never resent, because that could create a second znode.</summary>
 /// <typeparam name="TRequest">The request's body.</typeparam>
 /// <param name="type">The operation.</param>
-/// <param name="body">The request's body, paths on the server.</param>
+/// <param name="body">The request's body, with the server's path.</param>
 /// <param name="path">The path the application named, for exceptions.</param>
-/// <param name="siblings">The list that follows it; null for none.</param>
+/// <param name="siblings">The listing that follows the create, or null.</param>
 internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath path, SiblingsCall? siblings)
     : Call<TRequest, Create2Response>(type, BreakRule.OutcomeUnknown, body, path)
     where TRequest : IJuteRecord<TRequest>
@@ -38,8 +38,8 @@ internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath
 }
 
 /// <summary>
-/// Children and stat, read behind a create; worth nothing without it. So it is not sent again, and who waits for it hears at once when the
-/// create has failed: it may itself still wait for a connection.
+/// Lists the parent's children directly after a create. The listing is useless without the create, so it is never resent. If the create
+/// fails, the wait for the listing ends immediately, because the listing may still be waiting for a connection.
 /// </summary>
 /// <param name="serverPath">The path on the server.</param>
 /// <param name="path">The application's path.</param>
@@ -48,6 +48,6 @@ internal sealed class SiblingsCall(string serverPath, ZnodePath path) : Call<Get
 {
     private static readonly Reply<GetChildren2Response> None = new(ErrorCode.NoNode, default!, TimesSent: 0);
 
-    /// <summary>Ends the wait without a list. Called where answers are released.</summary>
+    /// <summary>Ends the wait without a listing. Called when the failed create releases its caller.</summary>
     public void Skip() => Release(None);
 }

@@ -4,33 +4,33 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>Deletes that go on in the background until the znode is known to be gone.</summary>
+/// <summary>Retries deletes in the background until the znode is known to be gone.</summary>
 /// <param name="operations">The operations.</param>
 /// <param name="metrics">Counts the pending deletes.</param>
 /// <param name="log">Logs failures that no caller is waiting for.</param>
-/// <param name="closing">Fires when the client is disposed.</param>
+/// <param name="closing">Canceled when the client is disposed.</param>
 internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetrics metrics, ILogger log, CancellationToken closing)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseWhileRefused = TimeSpan.FromSeconds(1);
 
-    /// <summary>The newest of the refused deletes of each path and version: it alone goes on.</summary>
+    /// <summary>The latest rejected delete for each path and version. Only that one keeps retrying.</summary>
     private readonly ConcurrentDictionary<(ZnodePath Path, int? Version), object> _refused = new();
 
-    /// <summary>The prefixes that are still to be looked for, of every parent that is being searched. Its own lock.</summary>
+    /// <summary>The prefixes that remain to be searched for, by parent, for each running search. Lock the dictionary to use it.</summary>
     private readonly Dictionary<ZnodePath, HashSet<string>> _sought = [];
 
     private TaskCompletionSource? _finished;
 
-    // In this order: of a reset in between the zxid is believed to be from before.
+    // Read the reset count first. If a reset occurs between the two reads, the zxid is then treated as predating it.
     private Sight Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
 
     /// <summary>Starts a delete.</summary>
     /// <param name="path">The znode.</param>
     /// <param name="version">The expected version; null for any.</param>
     /// <returns>
-    /// False if it was absent already. To be awaited, or left with <see cref="Leave"/>. Fails with <see cref="ErrorCode.NotReadOnly"/> while the
-    /// delete goes on.
+    /// False if the znode was already absent. Await the task or pass it to <see cref="Leave"/>. If it fails with <see
+    /// cref="ErrorCode.NotReadOnly"/>, the delete continues in the background.
     /// </returns>
     public async Task<bool> StartAsync(ZnodePath path, int? version)
     {
@@ -63,11 +63,11 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// Searches for what a create with this prefix may have left, and deletes it. One search serves all creates below a parent: during an outage
-    /// every attempt that times out leaves one, and all of them would meet the servers when they are back.
+    /// Finds and deletes any znode that a create with this prefix left behind. All creates under a parent share one search. Otherwise every
+    /// attempt that timed out during an outage would start its own, and all would reach the servers when they recover.
     /// </summary>
     /// <param name="parent">The parent.</param>
-    /// <param name="prefix">The prefix that no other create has; as long as <see cref="ProtectedCreate.PrefixLength"/>.</param>
+    /// <param name="prefix">The create's unique prefix, of length <see cref="ProtectedCreate.PrefixLength"/>.</param>
     public void Find(ZnodePath parent, string prefix)
     {
         lock (_sought)
@@ -84,13 +84,13 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         Leave(CountedAsync(() => SearchAsync(parent), parent));
     }
 
-    /// <summary>Leaves a delete to itself: how it fails is logged, and the end of the client ends it.</summary>
-    /// <param name="delete">The delete.</param>
+    /// <summary>Lets a delete run unawaited. It logs its own failure and ends when the client is disposed.</summary>
     public static void Leave(Task delete) => _ = ObserveAsync(delete);
 
     /// <summary>Waits, for at most the session timeout, until no pending delete depends on the current session.</summary>
-    /// <returns>A task.</returns>
-    /// <exception cref="InvalidOperationException">The servers refuse them at present.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The deletes did not complete in time, for example because the servers reject writes.
+    /// </exception>
     public async Task FinishAsync()
     {
         // Without a quorum, the session cannot be handed over, and deletes cannot complete.
@@ -104,7 +104,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
         catch (OperationCanceledException)
         {
-            // The session is lost, and takes nothing along.
+            // The session is lost, so no delete depends on it any longer.
         }
         catch (TimeoutException e)
         {
@@ -127,7 +127,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private static async Task ObserveAsync(Task task) =>
         await task.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
 
-    // Of a closed client the next attempt says so.
+    // Cancellation is ignored here, because the next attempt reports that the client is closed.
     private async Task PauseAsync(TimeSpan pause) => await Task.Delay(pause, operations.Loop.Time.Pauses, closing)
         .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
 
@@ -155,7 +155,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             Volatile.Read(ref _finished)?.TrySetResult();
     }
 
-    // A method of its own: the closure would be made for every delete.
+    // This is a separate method so that the closure is not allocated for every delete.
     private void GoOn(ZnodePath path, int? version, Sight seen, Owner owner) => Leave(CountedAsync(() => GoOnAsync(path, version, seen, owner), path));
 
     private async Task<bool> GoOnAsync(ZnodePath path, int? version, Sight seen, Owner owner)
@@ -176,7 +176,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
                 }
                 catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
                 {
-                    // Once more.
+                    // The servers still reject writes. Retry after the pause.
                 }
             }
         }
@@ -201,7 +201,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             {
                 if (!first || !goesOutAtOnce)
                 {
-                    // What an earlier attempt has set in motion is over when this is answered.
+                    // After the sync completes, no earlier attempt is still in flight.
                     await operations.SyncAsync(path, CancellationToken.None);
                     session = operations.Loop.Publisher.Session;
                     if (await operations.ExistsAsync(path, CancellationToken.None) is not { } stat)
@@ -225,12 +225,12 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             }
         }
 
-        // Thrown inside the loop it would be taken for a broken connection, after which the same is tried again.
+        // Thrown outside the loop, whose catch clause would treat it as a lost connection and retry.
         throw new OutcomeUnknownException(
             $"The servers' data was replaced while deleting {path}. The znode was kept because it may now belong to another client.", path);
     }
 
-    /// <summary>A look counts only for the creates that were given up before it began.</summary>
+    /// <summary>Searches until no prefixes are left. A listing covers only the creates that were abandoned before it started.</summary>
     private async Task<bool> SearchAsync(ZnodePath parent)
     {
         try
@@ -247,7 +247,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
     }
 
-    /// <returns>Null if nothing is left; then the search is over, and the next prefix begins another one.</returns>
+    /// <returns>Null if no prefixes are left. The search has then ended, and the next prefix starts a new one.</returns>
     private HashSet<string>? TakeSought(ZnodePath parent)
     {
         lock (_sought)
@@ -288,9 +288,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
     }
 
-    /// <summary>How far the client had seen the tree.</summary>
-    /// <param name="History">In which history: how often the servers' data had been replaced.</param>
-    /// <param name="Zxid">The newest zxid; 0 if it had seen nothing.</param>
+    /// <summary>The latest server state that the client had seen.</summary>
+    /// <param name="History">How often the servers' data had been replaced. Zxids are comparable only if this is equal.</param>
+    /// <param name="Zxid">The latest zxid, or 0 if the client had seen none.</param>
     private readonly record struct Sight(int History, long Zxid);
 
     /// <summary>The caller that requested a delete.</summary>

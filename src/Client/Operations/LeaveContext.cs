@@ -8,7 +8,7 @@ namespace Coordination.Client;
 /// </summary>
 internal readonly struct LeaveContext : ICriticalNotifyCompletion
 {
-    /// <summary>Nothing to leave: go on.</summary>
+    /// <summary>Whether the caller has no context or scheduler to leave, so that it can continue synchronously.</summary>
     public bool IsCompleted => SynchronizationContext.Current switch
     {
         null => TaskScheduler.Current == TaskScheduler.Default,
@@ -16,15 +16,11 @@ internal readonly struct LeaveContext : ICriticalNotifyCompletion
         _ => false,
     };
 
-    /// <summary>Leaves.</summary>
-    /// <returns>Something to await.</returns>
+    /// <summary>Returns an awaitable that leaves the caller's context.</summary>
     public static LeaveContext Now() => default;
 
-    /// <summary>For the compiler.</summary>
-    /// <returns>Itself.</returns>
     public LeaveContext GetAwaiter() => this;
 
-    /// <summary>For the compiler.</summary>
     public void GetResult()
     {
     }

@@ -1,14 +1,12 @@
 namespace Coordination.Client;
 
-/// <summary>What operations are called on spans, in measurements and in messages.</summary>
+/// <summary>The names of operations in spans, metrics and messages.</summary>
 internal static class Operation
 {
-    /// <summary>Create with a time to live; measured as a create.</summary>
+    /// <summary>A create with a time to live. Metrics count it as a plain create.</summary>
     public const string CreateWithTimeToLive = "create with a time to live";
 
-    /// <summary>What a create is called in messages.</summary>
-    /// <param name="options">Its options.</param>
-    /// <returns>The name.</returns>
+    /// <summary>Returns the name of a create for use in messages.</summary>
     public static string OfCreate(CreateOptions options) => options switch
     {
         { TimeToLive: not null } => CreateWithTimeToLive,
@@ -16,18 +14,18 @@ internal static class Operation
         _ => "create",
     };
 
-    /// <summary>Several reads at once.</summary>
+    /// <summary>Reads several znodes in one request.</summary>
     public const string GetMany = "get many";
 
-    /// <summary>Number of descendants.</summary>
+    /// <summary>Counts a znode's descendants.</summary>
     public const string CountDescendants = "count descendants";
 
-    /// <summary>The session's own ephemeral znodes.</summary>
+    /// <summary>Lists the session's ephemeral znodes.</summary>
     public const string GetEphemerals = "get ephemerals";
 
-    /// <summary>The connection's identities.</summary>
+    /// <summary>Lists the connection's identities.</summary>
     public const string WhoAmI = "who am i";
 
-    /// <summary>Change of members.</summary>
+    /// <summary>Changes the ensemble's members.</summary>
     public const string Reconfigure = "reconfigure";
 }

@@ -3,20 +3,17 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Creates missing parents from the deepest existing ancestor down, ignoring those that appear meanwhile.</summary>
-/// <param name="operations">The operations.</param>
 internal sealed class ParentCreator(ZnodeOperations operations)
 {
     private static readonly CreateOptions Container = new() { Kind = CreateKind.Container };
     private static readonly CreateOptions Persistent = new();
 
-    // It is there, its parent is to be made first, or containers are not known.
+    // Expected results: the znode exists, its parent must be created first, or the server does not support containers.
     private const Answers Expected = Answers.Exists | Answers.Absent | Answers.Unknown;
 
-    /// <summary>Makes sure that a path exists.</summary>
-    /// <param name="path">The last one to create.</param>
-    /// <param name="options">The options of the child's create, which say what kind of parents it gets.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>A task.</returns>
+    /// <summary>
+    /// Creates a path and its missing ancestors. The options are those of the child's create, and select the kind of parents.
+    /// </summary>
     public async ValueTask EnsureAsync(ZnodePath path, CreateOptions options, CancellationToken cancellationToken)
     {
         if (path.IsRoot)
@@ -25,7 +22,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
             return;
         }
 
-        // From the leaf upwards, so that no permission on the upper ancestors is needed.
+        // Start at the deepest parent, so that no permission on higher ancestors is needed.
         var missing = new Stack<ZnodePath>();
         ZnodePath at = path;
         while (true)
@@ -51,7 +48,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         {
             ErrorCode error = await CreateAsync(next, options, cancellationToken);
 
-            // A container above may have been reaped meanwhile; the caller starts over then.
+            // NoNode means that the server has deleted an empty ancestor meanwhile. The caller then starts over.
             if (error is not (ErrorCode.Ok or ErrorCode.NodeExists or ErrorCode.NoNode))
                 throw Refusal.Of(error, "create", next);
         }
@@ -78,7 +75,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
             }
             catch (OutcomeUnknownException)
             {
-                // Creating it once more is harmless: it is there, or it is made.
+                // Repeating the create is safe, because an existing parent counts as success.
             }
         }
     }

@@ -7,7 +7,7 @@ namespace Coordination.Client;
 /// Deletes the empty containers that this client created for <see cref="CreateOptions.TemporaryParentsUnder"/>. It reads each one first,
 /// because a version check alone cannot tell the container from a newer znode at the same path. The requests have no spans or metrics.
 /// </summary>
-/// <param name="operations">The operations, which know the parents.</param>
+/// <param name="operations">The operations, which track the temporary parents.</param>
 /// <param name="closing">Canceled when the client is disposed.</param>
 internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToken closing)
 {
@@ -46,7 +46,7 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
         await SweepAsync(due, Time.Milliseconds, () => timeout.CancelAfter(SweepAtClose), timeout.Token);
     }
 
-    /// <summary>Checks the parents that are due at a time, and deletes those that can go. Never fails.</summary>
+    /// <summary>Checks the parents that are due, and deletes those that are no longer needed. Never fails.</summary>
     public Task SweepAsync(long now) =>
         IsConnected && Parents.TakeDue(now, isClosing: false) is [_, ..] due ? SweepAsync(due, now, synced: null, closing) : Task.CompletedTask;
 

@@ -24,14 +24,10 @@ internal sealed class PathMap(string chroot)
     /// <returns>An empty znode for the chroot, and null for every other path.</returns>
     public Znode? Missing(ZnodePath path) => IsChroot(path) ? new(path, default, default) : null;
 
-    /// <summary>The path as it goes over the wire.</summary>
-    /// <param name="path">The application's path.</param>
-    /// <returns>The server's path.</returns>
+    /// <summary>Converts an application path to the server's path.</summary>
     public string ToServer(ZnodePath path) => Chroot.Length == 0 ? path.Value : path.IsRoot ? Chroot : Chroot + path.Value;
 
-    /// <summary>The path as the application knows it.</summary>
-    /// <param name="path">The server's path.</param>
-    /// <returns>The application's path; the server's own if it lies outside the chroot.</returns>
+    /// <summary>Converts a server path to the application's path. A path outside the chroot is returned unchanged.</summary>
     public ZnodePath FromServer(string path)
     {
         if (Chroot.Length == 0 || !path.StartsWith(Chroot, StringComparison.Ordinal))

@@ -8,29 +8,27 @@ namespace Coordination.Client;
 /// </summary>
 /// <param name="operations">The operations.</param>
 /// <param name="parents">Creates missing parents.</param>
-/// <param name="deletes">Removes what may be left behind.</param>
-/// <param name="patience">After how long a create is not tried again.</param>
+/// <param name="deletes">Deletes a znode that a failed create may have left behind.</param>
+/// <param name="patience">The time after which a create is no longer retried.</param>
 internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator parents, GuaranteedDeletes deletes, TimeSpan patience)
 {
-    /// <summary>Characters of <c>_c_&lt;uuid&gt;-</c>.</summary>
+    /// <summary>The length of <c>_c_&lt;uuid&gt;-</c>.</summary>
     public const int PrefixLength = 3 + 36 + 1;
 
     private const int MostAttempts = 32;
 
     private static readonly TimeSpan AfterThrottling = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Creates.</summary>
-    /// <param name="path">The path without the prefix.</param>
-    /// <param name="data">The data.</param>
-    /// <param name="options">The options.</param>
-    /// <param name="cancellationToken">Gives up at once; what was created meanwhile is removed in the background.</param>
-    /// <returns>The znode.</returns>
+    /// <summary>
+    /// Creates the znode, and adds the prefix to the last name in the path. Cancellation ends the call immediately, and any znode that was
+    /// created meanwhile is deleted in the background.
+    /// </summary>
     public async ValueTask<Znode> RunAsync(ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
         ClientTime time = operations.Loop.Time;
         long began = time.Timeouts.GetTimestamp();
 
-        // From the system each time, though that is a call: processes started from one snapshot would count on alike, and delete each other's znodes.
+        // Use a new UUID despite its system call. With a counter, processes restored from one snapshot would delete each other's znodes.
         string prefix = $"_c_{Guid.NewGuid():D}-";
         ZnodePath parent = path.Parent;
         ZnodePath named = parent.Child(prefix + path.Name);
@@ -63,7 +61,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     if (reply.Error == ErrorCode.Ok)
                         return new(operations.Paths.FromServer(reply.Body.Path), data, reply.Body.Stat) { Siblings = siblings };
 
-                    // An answer says that this attempt made nothing; an earlier one was looked for above.
+                    // An error response proves that this attempt created nothing, and the search above ruled out earlier attempts.
                     mayExist = false;
                     if (reply.Error != ErrorCode.NoNode || !operations.CreatesParentOf(named, options) || attempt == MostAttempts)
                         throw Refusal.OfCreate(reply.Error, options, named, operations.CreatesParentOf(named, options));
@@ -71,7 +69,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                 }
                 catch (Exception e) when (Refusal.IsTransient(e) && attempt < MostAttempts && time.Timeouts.GetElapsedTime(began) < patience)
                 {
-                    // Looks for its znode before it creates again. A broken connection makes a pause by itself, a busy server does not.
+                    // The next attempt searches for the znode first. Only throttling needs a delay, because a reconnect causes its own.
                     if (e is CoordinationException { Code: ErrorCode.ThrottledOp })
                         await Task.Delay(AfterThrottling, time.Pauses, cancellationToken);
                 }
@@ -90,7 +88,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
         ZnodeChildren children;
         try
         {
-            // The child list is a local read of a server that may lag behind the one that took the create.
+            // Sync first, because the connected server may lag behind the one that received the create.
             await operations.SyncAsync(parent, cancellationToken);
             children = await operations.GetChildrenAsync(parent, cancellationToken);
         }
@@ -110,7 +108,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                 return new(path, data, stat);
             }
 
-            // It belongs to a session that is dying; adopting it would mean to lose it soon.
+            // The znode belongs to an earlier session and will be deleted with it, so it cannot be used.
             GuaranteedDeletes.Leave(deletes.StartAsync(path, null));
         }
 

@@ -2,20 +2,16 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Turns codes into exceptions.</summary>
+/// <summary>Converts the server's error codes to exceptions.</summary>
 internal static class Refusal
 {
     /// <summary>The message of every exception that reports rejected credentials.</summary>
     public const string CredentialsRejected = "The server rejected the client's credentials. Correct them and create a new client.";
 
-    /// <summary>The oldest ZooKeeper that this client works with: the first that answers a create with a stat, and removes watches.</summary>
+    /// <summary>The oldest supported ZooKeeper version. It is the first that returns a stat from a create and can remove watches.</summary>
     public static readonly Version OldestServer = new(3, 5);
 
-    /// <summary>The exception for a code.</summary>
-    /// <param name="error">What the server answered.</param>
-    /// <param name="operation">The name of the operation.</param>
-    /// <param name="path">Where.</param>
-    /// <returns>To be thrown.</returns>
+    /// <summary>Returns the exception for an error code. The operation's name and the path appear in the message.</summary>
     public static CoordinationException Of(ErrorCode error, string operation, ZnodePath path) => error switch
     {
         ErrorCode.NoNode => new ZnodeNotFoundException(path),
@@ -58,14 +54,12 @@ internal static class Refusal
         return new ZnodeNotFoundException(path, $"Cannot create {path} because its parent {path.Parent} {cause}");
     }
 
-    /// <summary>Whether the failure is one of the connection or session, after which the same may be tried again.</summary>
-    /// <param name="failure">What was thrown.</param>
-    /// <returns>Whether to try again.</returns>
+    /// <summary>Whether a failure is transient, such as a lost connection, a lost session or throttling.</summary>
     public static bool IsTransient(Exception failure) =>
         failure is ConnectionUnavailableException or OutcomeUnknownException or SessionLostException
             or CoordinationException { Code: ErrorCode.SessionMoved or ErrorCode.OperationTimeout or ErrorCode.ThrottledOp };
 
-    // Servers of any age refuse two of them like that, as they are set up.
+    // Depending on its configuration, even a current server reports TTL creates and reconfiguration as unimplemented.
     private static CoordinationException Unknown(string operation, ZnodePath path) => operation switch
     {
         Operation.CountDescendants or Operation.GetEphemerals => new ServerTooOldException(operation, new(3, 6), path),

@@ -2,17 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Makes the calls: one method per operation, with the rule for a broken connection beside it.</summary>
+/// <summary>Builds the request for each operation, together with its rule for a lost connection.</summary>
 internal static class Requests
 {
-    /// <summary>Create, in the form that the kind demands.</summary>
-    /// <param name="serverPath">The path on the server.</param>
-    /// <param name="data">The data.</param>
-    /// <param name="options">The kind.</param>
-    /// <param name="acl">The ACL.</param>
-    /// <param name="path">The application's path.</param>
-    /// <param name="siblings">The list that will follow it; null for none.</param>
-    /// <returns>The call, to be sent.</returns>
+    /// <summary>Builds the create request that the options require. <c>siblings</c> is the listing that follows it, if any.</summary>
     public static AwaitedRequest<Reply<Create2Response>> Create(
         string serverPath, byte[] data, CreateOptions options, IReadOnlyList<Acl> acl, ZnodePath path, SiblingsCall? siblings = null)
     {
@@ -26,10 +19,8 @@ internal static class Requests
         return new CreateCall<CreateRequest>(type, new(serverPath, data, acl, ModeOf(options)), path, siblings);
     }
 
-    /// <summary>The flags for a kind.</summary>
-    /// <param name="options">The options.</param>
-    /// <returns>The flags.</returns>
-    /// <exception cref="ArgumentException">A time to live for a kind that has none.</exception>
+    /// <summary>Returns the protocol's create mode for the options.</summary>
+    /// <exception cref="ArgumentException">The options set a time to live for a kind that does not support one.</exception>
     public static CreateMode ModeOf(CreateOptions options) => (options.Kind, options.TimeToLive) switch
     {
         (CreateKind.Persistent, null) => CreateMode.Persistent,
@@ -42,11 +33,13 @@ internal static class Requests
         _ => throw new ArgumentException($"TimeToLive requires a persistent kind of znode, but Kind is {options.Kind}.", nameof(options)),
     };
 
-    /// <summary>Delete; with a version it may be sent again, for it can only hit that version, unless its caller would look first.</summary>
+    /// <summary>
+    /// Builds a delete. It can be resent if it has a version, unless the caller sets <c>once</c> to check the znode first.
+    /// </summary>
     public static Call<DeleteRequest, EmptyRecord> Delete(string serverPath, int? version, ZnodePath path, bool once = false) =>
         new(OpCode.Delete, version is null || once ? BreakRule.OutcomeUnknown : BreakRule.Resend, new(serverPath, version ?? -1), path);
 
-    /// <summary>Set; with a version it may be sent again.</summary>
+    /// <summary>Builds a request that sets the data. It can be resent if it has a version.</summary>
     public static Call<SetDataRequest, SetDataResponse> Set(string serverPath, byte[] data, int? version, ZnodePath path) =>
         new(OpCode.SetData, version is null ? BreakRule.OutcomeUnknown : BreakRule.Resend, new(serverPath, data, version ?? -1), path);
 
@@ -54,30 +47,30 @@ internal static class Requests
     public static Call<SetAclRequest, SetAclResponse> SetAcl(string serverPath, IReadOnlyList<Acl> acl, int? version, ZnodePath path) =>
         new(OpCode.SetAcl, version is null ? BreakRule.OutcomeUnknown : BreakRule.Resend, new(serverPath, acl, version ?? -1), path);
 
-    /// <summary>Exists, without a watch.</summary>
+    /// <summary>Builds a request that reads the stat, without a watch.</summary>
     public static Call<ExistsRequest, ExistsResponse> Exists(string serverPath, ZnodePath path) =>
         new(OpCode.Exists, BreakRule.Resend, new(serverPath, Watch: false), path);
 
-    /// <summary>Data and stat, without a watch.</summary>
+    /// <summary>Builds a request that reads the data and stat, without a watch.</summary>
     public static Call<GetDataRequest, GetDataResponse> Get(string serverPath, ZnodePath path) =>
         new(OpCode.GetData, BreakRule.Resend, new(serverPath, Watch: false), path);
 
-    /// <summary>Children and stat, without a watch.</summary>
+    /// <summary>Builds a request that reads the children and stat, without a watch.</summary>
     public static Call<GetChildren2Request, GetChildren2Response> Children(string serverPath, ZnodePath path) =>
         new(OpCode.GetChildren2, BreakRule.Resend, new(serverPath, Watch: false), path);
 
-    /// <summary>Number of descendants.</summary>
+    /// <summary>Builds a request that counts descendants.</summary>
     public static Call<GetAllChildrenNumberRequest, GetAllChildrenNumberResponse> CountDescendants(string serverPath, ZnodePath path) =>
         new(OpCode.GetAllChildrenNumber, BreakRule.Resend, new(serverPath), path);
 
-    /// <summary>The session's own ephemeral znodes.</summary>
+    /// <summary>Builds a request that lists the session's ephemeral znodes.</summary>
     public static Call<GetEphemeralsRequest, GetEphemeralsResponse> Ephemerals(string serverPrefix, ZnodePath path) =>
         new(OpCode.GetEphemerals, BreakRule.Resend, new(serverPrefix), path);
 
-    /// <summary>The connection's identities.</summary>
+    /// <summary>Builds a request that lists the connection's identities.</summary>
     public static Call<EmptyRecord, WhoAmIResponse> WhoAmI() => new(OpCode.WhoAmI, BreakRule.Resend, default, null);
 
-    /// <summary>Several reads at once.</summary>
+    /// <summary>Builds a request that performs several reads.</summary>
     public static Call<MultiRequest, MultiResponse> MultiRead(MultiRequest request) =>
         new(OpCode.MultiRead, BreakRule.Resend, request, null);
 
@@ -85,11 +78,13 @@ internal static class Requests
     public static Call<GetAclRequest, GetAclResponse> GetAcl(string serverPath, ZnodePath path) =>
         new(OpCode.GetAcl, BreakRule.Resend, new(serverPath), path);
 
-    /// <summary>Sync.</summary>
+    /// <summary>Builds a sync request.</summary>
     public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
         new(OpCode.Sync, BreakRule.Resend, new(serverPath), path);
 
-    /// <summary>Change of members; where it demands a version it may be sent again.</summary>
+    /// <summary>
+    /// Builds a request that changes the ensemble's members. It can be resent if it has an expected configuration version.
+    /// </summary>
     public static Call<ReconfigRequest, GetDataResponse> Reconfigure(ReconfigRequest request, ZnodePath path) =>
         new(OpCode.Reconfig, request.ExpectedConfigId == -1 ? BreakRule.OutcomeUnknown : BreakRule.Resend, request, path);
 }

@@ -4,7 +4,7 @@ namespace Coordination.Client;
 
 /// <summary>A container that this client created and may delete.</summary>
 /// <param name="Path">Its path.</param>
-/// <param name="Czxid">The transaction that created it, which tells it from a later znode at the same path.</param>
+/// <param name="Czxid">The zxid of its create, which distinguishes it from a later znode at the same path.</param>
 internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
 /// <summary>
@@ -16,7 +16,7 @@ internal sealed class TemporaryParents
     /// <summary>How long a parent is kept after this client's last create in it. A busy lock therefore keeps its parent.</summary>
     public const long IdleTime = 1000;
 
-    /// <summary>The same for a parent that other clients have used. Some libraries expect a parent to stay between two uses.</summary>
+    /// <summary>The idle time for a parent that other clients have used. Some libraries expect it to remain between uses.</summary>
     public const long SharedIdleTime = 10_000;
 
     // A parent is assumed to exist for half the time after which a client might delete it. One that cannot be created is assumed to exist

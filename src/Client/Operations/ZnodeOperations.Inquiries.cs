@@ -2,13 +2,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <content>Questions about more than one znode, or none.</content>
+/// <content>Reads that cover several znodes, or the connection itself.</content>
 internal sealed partial class ZnodeOperations
 {
-    /// <summary>Set by the first server that does not know it; others may, but one more round trip is all they would save.</summary>
+    /// <summary>Set once any server rejects multiRead. Others may support it, but that would save only a round trip.</summary>
     private volatile bool _multiReadUnknown;
 
-    /// <summary>Reads several znodes at one moment; null for those that are absent.</summary>
+    /// <summary>Reads several znodes, atomically if the server supports multiRead. An absent znode yields null.</summary>
     public async ValueTask<IReadOnlyList<Znode?>> GetManyAsync(ZnodePath[] asked, CancellationToken cancellationToken)
     {
         if (asked.Length == 0)
@@ -48,7 +48,7 @@ internal sealed partial class ZnodeOperations
         if (reply.Error != ErrorCode.Ok)
             throw Refusal.Of(reply.Error, Operation.GetEphemerals, root);
 
-        // The server compares texts: asked for /app it also names what is below /apple.
+        // The server matches by string prefix, so a request for /app also returns paths under /apple.
         string below = prefix.Length == 1 ? prefix : prefix + "/";
         return
         [

@@ -56,7 +56,7 @@ internal sealed partial class ZnodeOperations
             if (reply.Error == ErrorCode.Ok)
                 return reply;
 
-            // A write that was sent twice may have met what its first sending has done: that answers nothing.
+            // A resent write may have failed because its first attempt succeeded, so its error is not an expected result.
             if (answers.Include(reply.Error) && !(request.NeedsQuorum && reply.TimesSent > 1))
                 activity?.SetTag("coordination.result", reply.Error.ToString());
             else
@@ -99,11 +99,11 @@ internal sealed partial class ZnodeOperations
         }
         catch (Exception)
         {
-            // As above: the call has its answer.
+            // A listener's exception must not replace the call's result.
         }
     }
 
-    // Which server it will be is not known before the end.
+    // The server is recorded at the end of the span, because the client does not know earlier which one will respond.
     private void Describe(Activity activity, string? error)
     {
         SessionInfo session = loop.Publisher.Session;

@@ -2,11 +2,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Every operation on znodes, once: path translation, sending, and what each code means. Runs outside the caller's context.</summary>
-/// <param name="loop">The session's thread.</param>
-/// <param name="paths">The chroot.</param>
+/// <summary>Translates paths, sends requests and maps error codes for all operations. Runs outside the caller's context.</summary>
+/// <param name="loop">The session's I/O loop.</param>
+/// <param name="paths">Translates paths for the chroot.</param>
 /// <param name="access">Chooses the ACLs of new znodes.</param>
-/// <param name="metrics">What is measured.</param>
+/// <param name="metrics">The client's metrics.</param>
 /// <param name="traces">Whether tracing is enabled.</param>
 internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLists access, ClientMetrics metrics, bool traces)
 {
@@ -16,10 +16,10 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
     /// <summary>The parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>.</summary>
     public TemporaryParents Parents { get; } = new();
 
-    /// <summary>The session's thread.</summary>
+    /// <summary>The session's I/O loop.</summary>
     public SessionLoop Loop => loop;
 
-    /// <summary>The chroot.</summary>
+    /// <summary>Translates paths for the chroot.</summary>
     public PathMap Paths => paths;
 
     /// <summary>Chooses the ACLs of new znodes.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
     public bool CreatesParentOf(ZnodePath path, CreateOptions options) =>
         options.CreateParents || options.PersistentParents || options.TemporaryParentsUnder is not null || paths.IsChildOfChroot(path);
 
-    /// <summary>Creates without any of the recoveries; sends temporary parents before it and a list after it if the options say so.</summary>
+    /// <summary>Makes one create attempt. Depending on the options, temporary parents are sent before it and a listing after it.</summary>
     public async ValueTask<CreateAnswer> CreateOnceAsync(
         ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, Answers answers = Answers.None)
     {
@@ -49,7 +49,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         list?.CancelWith(cancellationToken);
         ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, answers, group);
 
-        // The list is answered last. To wait for it first wakes one thread, once.
+        // The listing's response arrives last, so awaiting it first needs only one thread wake-up.
         ZnodeChildren? siblings = list is null ? null : await TryListAsync(list, parent);
         Reply<Create2Response> reply = await creating;
         if (kept is not null)
@@ -118,7 +118,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw Refusal.Of(reply.Error, "set", path);
     }
 
-    /// <summary>Replaces data; null if the version is another one.</summary>
+    /// <summary>Replaces the data, or returns null if the version does not match.</summary>
     public async ValueTask<ZnodeStat?> TrySetAsync(ZnodePath path, byte[] data, int expectedVersion, CancellationToken cancellationToken)
     {
         Call<SetDataRequest, SetDataResponse> call = Requests.Set(paths.ToServer(path), data, expectedVersion, path);
@@ -138,7 +138,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
     public ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken) =>
         DeleteAsync(path, expectedVersion, once: false, cancellationToken);
 
-    /// <summary>The same. With <paramref name="once"/> it is never sent again: a new znode of the name may have that version too.</summary>
+    /// <summary>Deletes a znode. <paramref name="once"/> prevents a resend, which could delete a new znode with the same version.</summary>
     public async ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, bool once, CancellationToken cancellationToken)
     {
         Reply<EmptyRecord> reply =
@@ -174,7 +174,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw Refusal.Of(reply.Error, "set acl", path);
     }
 
-    /// <summary>Waits for the leader's state.</summary>
+    /// <summary>Waits until the connected server has caught up with the leader.</summary>
     public async ValueTask SyncAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<SyncResponse> reply = await SendAsync("sync", path, Requests.Sync(paths.ToServer(path), path), cancellationToken);
@@ -182,7 +182,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
             throw Refusal.Of(reply.Error, "sync", path);
     }
 
-    /// <summary>Changes the members of the ensemble; the text of the new configuration.</summary>
+    /// <summary>Changes the ensemble's members and returns the text of the new configuration.</summary>
     public async ValueTask<byte[]?> ReconfigureAsync(ReconfigRequest request, ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<GetDataResponse> reply = await SendAsync(Operation.Reconfigure, path, Requests.Reconfigure(request, path), cancellationToken);
@@ -197,7 +197,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         return reply.Error == ErrorCode.Ok ? reply.Body : throw Refusal.Of(reply.Error, "transaction", ZnodePath.Root);
     }
 
-    /// <summary>Sends a call and waits.</summary>
+    /// <summary>Sends a request and waits for its response.</summary>
     public ValueTask<Reply<TResponse>> SendAsync<TRequest, TResponse>(
         string operation, ZnodePath path, Call<TRequest, TResponse> call, CancellationToken cancellationToken, Answers answers = Answers.None)
         where TRequest : IJuteRecord<TRequest>
@@ -207,7 +207,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         return MeasureAsync(operation, path, call, call.Task, paths.IsChroot(path) ? answers | Answers.Absent : answers);
     }
 
-    /// <summary>Names in ordinal order.</summary>
+    /// <summary>Returns the names in ordinal order.</summary>
     public static IReadOnlyList<string> SortedNames(IReadOnlyList<string>? names)
     {
         if (names is null or { Count: 0 })
@@ -261,7 +261,7 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException or ObjectDisposedException)
         {
-            // What became of the create tells more.
+            // The listing is optional, and the create's own result is what the caller needs to see.
             return null;
         }
     }
