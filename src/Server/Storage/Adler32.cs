@@ -4,8 +4,7 @@ using System.Runtime.Intrinsics;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The checksum of RFC 1950, which Apache's log and snapshot files use. A running value: feed pieces in order, read <see cref="Value"/>
-/// at any time.
+/// The RFC 1950 checksum that Apache's log and snapshot files use. Append the data in order, and read <see cref="Value"/> at any time.
 /// </summary>
 internal struct Adler32()
 {
@@ -23,7 +22,7 @@ internal struct Adler32()
     /// <summary>The checksum of everything appended so far.</summary>
     public readonly uint Value => (_sumOfSums << 16) | _sum;
 
-    /// <summary>The checksum of one piece.</summary>
+    /// <summary>Computes the checksum of a single buffer.</summary>
     public static uint Compute(ReadOnlySpan<byte> bytes)
     {
         Adler32 adler = new();
@@ -31,7 +30,7 @@ internal struct Adler32()
         return adler.Value;
     }
 
-    /// <summary>Takes the next piece into account.</summary>
+    /// <summary>Adds bytes to the running checksum.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         while (bytes.Length >= 16)

@@ -18,12 +18,12 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     private const int GuidSize = 16;
     private const int ChecksumAt = Size - sizeof(uint);
 
-    // Written by a standalone server: it commits whatever it logs.
+    // A standalone server records this value, because it commits every transaction that it logs.
     private static readonly Zxid Everything = new(long.MaxValue);
 
     private readonly string _path = Path.Combine(options.SnapshotFiles, Name);
 
-    /// <summary>Reads the record of a starting member, and creates the file if there is none. Call it before the epoch files are created.</summary>
+    /// <summary>Reads a starting member's record, creating the file if needed. Call it before the epoch files are created.</summary>
     /// <param name="last">The end of the log.</param>
     public CommitRecord Open(Zxid last)
     {
@@ -76,7 +76,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         disk.SyncDirectory(options.SnapshotFiles);
     }
 
-    /// <summary>A standalone server uses the directory of a former member. If it becomes a member again, all of its log is committed.</summary>
+    /// <summary>Marks a former member's directory as standalone, so its whole log counts as committed if it rejoins.</summary>
     public void MarkStandalone()
     {
         if (EpochFiles.Exist(disk, options.SnapshotFiles) && TryRead()?.Committed != Everything)

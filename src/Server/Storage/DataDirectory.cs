@@ -1,6 +1,6 @@
 namespace Coordination.Server.Storage;
 
-/// <summary>The directories on disk: created, locked against a second server, checked for mixed-up settings, freed of unfinished files.</summary>
+/// <summary>Creates and locks the data directories, checks that they are not swapped, and removes unfinished files.</summary>
 internal sealed class DataDirectory : IDisposable
 {
     private readonly List<DataDirectoryLock> _locks = [];
@@ -14,8 +14,8 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Whether the snapshots are in a directory other than that of the log.</summary>
     public bool HasTwoDirectories => _logs is not null;
 
-    /// <summary>Takes possession of the directories.</summary>
-    /// <exception cref="DataDirectoryLockedException">Another server has them.</exception>
+    /// <summary>Opens and locks the directories.</summary>
+    /// <exception cref="DataDirectoryLockedException">Another server has locked them.</exception>
     /// <exception cref="DataDirectoryException">Logs and snapshots are in each other's directory.</exception>
     public static DataDirectory Open(IDisk disk, StorageOptions options, List<string> notes)
     {
@@ -68,10 +68,10 @@ internal sealed class DataDirectory : IDisposable
     public static bool IsSplit(StorageOptions options) => Path.GetFullPath(options.SnapshotFiles) != Path.GetFullPath(options.LogFiles);
 
     /// <summary>
-    /// Refuses files of one kind in the directory of the other: somebody who separates the directories later and forgets to move the files
-    /// would start with an empty database (ZOOKEEPER-2967).
+    /// Rejects snapshots in the log directory and logs in the snapshot directory. An operator who separates the directories and forgets to
+    /// move the files would otherwise start with an empty database (ZOOKEEPER-2967).
     /// </summary>
-    /// <exception cref="DataDirectoryException">There are such files.</exception>
+    /// <exception cref="DataDirectoryException">A file is in the wrong directory.</exception>
     public static void RefuseMixedDirectories(IDisk disk, StorageOptions options)
     {
         foreach (DiskEntry entry in disk.List(options.LogFiles))

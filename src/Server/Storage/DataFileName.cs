@@ -4,31 +4,31 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The names in a data directory. Apache splits a name at its dots, takes the first part as the kind and the second as a hexadecimal zxid
-/// and ignores the rest, so <c>snapshot.12.tmp</c> is a snapshot to it. Unfinished files here therefore begin with <c>tmp-</c>.
+/// Builds and parses the file names in a data directory. Apache splits a name at its dots, reads the kind and a hexadecimal zxid, and
+/// ignores the rest. It would take <c>snapshot.12.tmp</c> for a snapshot, so unfinished files use the prefix <c>tmp-</c> instead.
 /// </summary>
 internal static class DataFileName
 {
-    /// <summary>The sub-directory that both kinds of file live in; the version of Apache's format.</summary>
+    /// <summary>The subdirectory for logs and snapshots, named after the Apache format version.</summary>
     public const string FormatDirectory = "version-2";
 
-    /// <summary>What a file is called while it is written.</summary>
+    /// <summary>The prefix of a file that is still being written.</summary>
     public const string UnfinishedPrefix = "tmp-";
 
     private const string InstallingPrefix = "install-";
     private const string LogPrefix = "log";
     private const string SnapshotPrefix = "snapshot";
 
-    /// <summary>The log whose first record is <paramref name="first"/>.</summary>
+    /// <summary>The name of the log whose first record is <paramref name="first"/>.</summary>
     public static string Log(Zxid first) => $"{LogPrefix}.{first.Value:x}";
 
-    /// <summary>The snapshot of the state after <paramref name="last"/>.</summary>
+    /// <summary>The name of the snapshot of the state after <paramref name="last"/>.</summary>
     public static string Snapshot(Zxid last) => $"{SnapshotPrefix}.{last.Value:x}";
 
-    /// <summary>A whole snapshot that is about to take the place of everything else; it gets its name when that is gone.</summary>
+    /// <summary>The temporary name of a complete snapshot from a leader, used until the files that it replaces are deleted.</summary>
     public static string Installing(Zxid last) => InstallingPrefix + Snapshot(last);
 
-    /// <summary>The snapshot's name, when a file is one that is about to take the place of everything else.</summary>
+    /// <summary>Parses a name that <c>Installing</c> returned.</summary>
     public static bool TryParseInstalling(string name, out Zxid last)
     {
         last = Zxid.Zero;
@@ -36,25 +36,25 @@ internal static class DataFileName
             && TryParseSnapshot(name[InstallingPrefix.Length..], out last, out string suffix) && suffix.Length == 0;
     }
 
-    /// <summary>The name to write under before renaming.</summary>
+    /// <summary>The temporary name of a file while it is being written.</summary>
     public static string Unfinished(string name) => UnfinishedPrefix + name;
 
-    /// <summary>Whether a crash left this file half written.</summary>
+    /// <summary>Whether the name is that of an unfinished log or snapshot.</summary>
     public static bool IsUnfinished(string name) =>
         name.StartsWith(UnfinishedPrefix + LogPrefix + ".", StringComparison.Ordinal)
         || name.StartsWith(UnfinishedPrefix + SnapshotPrefix + ".", StringComparison.Ordinal);
 
-    /// <summary>Whether Apache would take the name for a log (it looks only at the beginning when it checks the directories).</summary>
+    /// <summary>Whether Apache's directory check, which compares only the prefix, would treat the file as a log.</summary>
     public static bool LooksLikeLog(string name) => name.StartsWith(LogPrefix + ".", StringComparison.Ordinal);
 
-    /// <summary>Whether Apache would take the name for a snapshot.</summary>
+    /// <summary>Whether Apache's directory check would treat the file as a snapshot.</summary>
     public static bool LooksLikeSnapshot(string name) => name.StartsWith(SnapshotPrefix + ".", StringComparison.Ordinal);
 
-    /// <summary>The first zxid of a log, when the name is exactly that of a log.</summary>
+    /// <summary>Parses the first zxid from the name of a log. The name must have no suffix.</summary>
     public static bool TryParseLog(string name, out Zxid first) =>
         TryParse(name, LogPrefix, out first, out string suffix) && suffix.Length == 0;
 
-    /// <summary>The zxid and the compression suffix ("", "gz", "snappy") of a snapshot.</summary>
+    /// <summary>Parses the zxid and the compression suffix ("", "gz" or "snappy") from the name of a snapshot.</summary>
     public static bool TryParseSnapshot(string name, out Zxid last, out string suffix) =>
         TryParse(name, SnapshotPrefix, out last, out suffix) && suffix is "" or "gz" or "snappy";
 

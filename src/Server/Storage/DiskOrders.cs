@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>What the disk has done.</summary>
+/// <summary>The kind of disk operation that has completed.</summary>
 internal enum DiskCompletionKind
 {
     /// <summary>Every entry up to a zxid is durable.</summary>
@@ -12,31 +12,31 @@ internal enum DiskCompletionKind
     /// <summary>Both epochs are durable.</summary>
     EpochsSaved,
 
-    /// <summary>The log ends at a zxid; <see cref="DiskCompletion.Found"/> is what the tree is built from if it is beyond it.</summary>
+    /// <summary>The log now ends at a zxid. If the tree is ahead of it, rebuild it from <see cref="DiskCompletion.Found"/>.</summary>
     Truncated,
 
-    /// <summary>The log cannot be cut there; nothing has changed.</summary>
+    /// <summary>The log cannot be truncated at that zxid. Nothing was changed.</summary>
     TruncationFailed,
 
-    /// <summary>The received snapshot has taken the place of log and snapshots; it takes that of the tree now.</summary>
+    /// <summary>The received snapshot has replaced the logs and snapshots, and must now replace the tree.</summary>
     SnapshotInstalled,
 
-    /// <summary>The log has grown enough for another snapshot. Not for the core.</summary>
+    /// <summary>The log has grown enough for another snapshot. The consensus core is not notified of this.</summary>
     SnapshotDue,
 }
 
-/// <summary>Something the disk has done, to be told to the core in the order in which it came.</summary>
-/// <param name="Kind">What.</param>
-/// <param name="Zxid">Up to where.</param>
-/// <param name="AcceptedEpoch">As saved.</param>
-/// <param name="CurrentEpoch">As saved.</param>
-/// <param name="Found">What a start would find.</param>
-/// <param name="Installed">The snapshot.</param>
+/// <summary>A completed disk operation. Completions must be reported to the consensus core in order.</summary>
+/// <param name="Kind">The operation.</param>
+/// <param name="Zxid">The last transaction that the operation covers.</param>
+/// <param name="AcceptedEpoch">The accepted epoch that was saved.</param>
+/// <param name="CurrentEpoch">The current epoch that was saved.</param>
+/// <param name="Found">The state that recovery finds after a truncation.</param>
+/// <param name="Installed">The snapshot that was installed.</param>
 internal readonly record struct DiskCompletion(
     DiskCompletionKind Kind, Zxid Zxid = default, int AcceptedEpoch = 0, int CurrentEpoch = 0, StorageRecovery? Found = null,
     IReceivedSnapshot? Installed = null)
 {
-    /// <summary>Tells the core. The tree comes first: behind a cut that it is beyond, and behind an installation, it is a new one.</summary>
+    /// <summary>Notifies the consensus core. Replace the tree first after an installation, or if it is ahead of a truncation.</summary>
     public void Tell(ZabPeer peer)
     {
         switch (Kind)
@@ -63,14 +63,12 @@ internal readonly record struct DiskCompletion(
 }
 
 /// <summary>
-/// Carries out what the turns of a member want done to its disk, one after the other, on whatever thread calls. A failure is fatal: the
-/// caller must stop, and nothing may be carried out after it.
+/// Executes a member's disk commands in order, on the calling thread. A failure is fatal: the caller must stop and execute no further
+/// commands.
 /// </summary>
 internal sealed class DiskOrders(StorageEngine storage, EpochFiles epochs)
 {
-    /// <summary>Carries out.</summary>
-    /// <param name="work">What to do.</param>
-    /// <param name="completions">Takes what was done.</param>
+    /// <summary>Appends the entries, executes the commands between them, and adds the results to <c>completions</c>.</summary>
     /// <exception cref="StorageException">Fatal.</exception>
     public void Execute(DiskWork work, List<DiskCompletion> completions)
     {
@@ -80,7 +78,7 @@ internal sealed class DiskOrders(StorageEngine storage, EpochFiles epochs)
             Append(work, done, order.AfterEntries, completions);
             done = order.AfterEntries;
 
-            // Configurations are kept beside the directories of log and snapshots, by whoever knows where.
+            // Configuration commands are handled elsewhere, because their files are outside the log and snapshot directories.
             if (order.Kind == DiskOrderKind.Suspect)
                 storage.MarkUnusable(order.Reason!);
             else if (order.IsAnswered)

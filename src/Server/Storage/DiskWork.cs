@@ -3,8 +3,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// What one or more turns of a member want done to the disk, in order: entries for the log, and orders between them. Entries with no order
-/// between become durable together, however many turns they are from.
+/// The disk work from one or more loop iterations of a member, in order: log entries, and the commands between them. Consecutive entries
+/// become durable together, even if they come from different iterations.
 /// </summary>
 internal sealed class DiskWork
 {
@@ -15,19 +15,19 @@ internal sealed class DiskWork
     /// <summary>Whether there is nothing to do.</summary>
     public bool IsEmpty => _entries.Entries.Count == 0 && _orders.Count == 0;
 
-    /// <summary>Bytes of the entries.</summary>
+    /// <summary>The total size of the entries in bytes.</summary>
     public int Bytes => _entries.Bytes.Length;
 
-    /// <summary>Number of the entries.</summary>
+    /// <summary>The number of entries.</summary>
     public int Count => _entries.Entries.Count;
 
-    /// <summary>Orders, each with the number of entries before it.</summary>
+    /// <summary>The commands. Each records how many entries precede it.</summary>
     public IReadOnlyList<(DiskOrder Order, IReceivedSnapshot? Snapshot)> Orders => _orders;
 
-    /// <summary>Copies what a turn wants done behind what is there.</summary>
-    /// <param name="log">Its entries.</param>
-    /// <param name="orders">Its orders.</param>
-    /// <param name="received">The snapshot that was received, for an order to install it; given away.</param>
+    /// <summary>Appends a copy of the work from one loop iteration.</summary>
+    /// <param name="log">The iteration's log entries.</param>
+    /// <param name="orders">The iteration's disk commands.</param>
+    /// <param name="received">The snapshot for an install command. The caller transfers its ownership.</param>
     public void Add(LogBatch log, List<DiskOrder> orders, IReceivedSnapshot? received = null)
     {
         int before = _entries.Entries.Count;
@@ -49,7 +49,7 @@ internal sealed class DiskWork
         }
     }
 
-    /// <summary>The entries from one number up to another; valid until the next call.</summary>
+    /// <summary>Returns the entries from index <c>from</c> up to, but excluding, <c>to</c>. Valid until the next call.</summary>
     public LogBatch Part(int from, int to)
     {
         if (from == 0 && to == _entries.Entries.Count)
@@ -61,7 +61,7 @@ internal sealed class DiskWork
         return _part;
     }
 
-    /// <summary>Forgets everything and keeps the memory.</summary>
+    /// <summary>Removes all work and keeps the buffers for reuse.</summary>
     public void Clear()
     {
         _entries.Clear();

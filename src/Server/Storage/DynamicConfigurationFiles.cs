@@ -5,29 +5,27 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The files in which a member keeps the ensemble's configuration beside its <c>zoo.cfg</c>, as Apache does: the committed one as
-/// <c>zoo.cfg.dynamic.HEX</c>, to which the static file points, and one that was proposed and is not known to be committed as
-/// <c>zoo.cfg.dynamic.next</c>. Only with <c>reconfigEnabled</c> is any of them written (ZOOKEEPER-2819).
+/// The files beside <c>zoo.cfg</c> in which a member stores the ensemble's configuration, as Apache does. The static file points to the
+/// committed configuration, <c>zoo.cfg.dynamic.HEX</c>. A proposal that is not known to be committed is in <c>zoo.cfg.dynamic.next</c>.
+/// These files are written only if <c>reconfigEnabled</c> is set (ZOOKEEPER-2819).
 /// </summary>
-/// <param name="disk">The disk.</param>
-/// <param name="configurationFile">The <c>zoo.cfg</c>.</param>
 internal sealed class DynamicConfigurationFiles(IDisk disk, string configurationFile)
 {
-    /// <summary>The key by which the static file names the dynamic one.</summary>
+    /// <summary>The key in the static file that names the dynamic file.</summary>
     public const string Key = "dynamicConfigFile";
 
-    /// <summary>What the name of a file ends with that is being written.</summary>
+    /// <summary>The suffix of a file that is still being written.</summary>
     public const string UnfinishedSuffix = ".tmp";
 
     private readonly string _static = Path.GetFullPath(configurationFile);
 
-    /// <summary>Where a proposed configuration is kept.</summary>
+    /// <summary>The path of the proposed configuration.</summary>
     public string NextPath => _static + ".dynamic.next";
 
-    /// <summary>Where the static file as the operator wrote it is kept.</summary>
+    /// <summary>The path of the backup of the operator's original static file.</summary>
     public string BackupPath => _static + ".bak";
 
-    /// <summary>The version that a dynamic file's name ends with; 0 if it ends with none.</summary>
+    /// <summary>Parses the version at the end of a dynamic file's name. Returns 0 if there is none.</summary>
     public static long VersionOf(string path)
     {
         string name = Path.GetFileName(path);
@@ -37,12 +35,12 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
             : 0;
     }
 
-    /// <summary>Where a committed configuration is kept.</summary>
+    /// <summary>The path of a committed configuration.</summary>
     public string PathOf(long version) => string.Create(CultureInfo.InvariantCulture, $"{_static}.dynamic.{version:x}");
 
     /// <summary>Reads the configuration that the static file points to.</summary>
     /// <param name="path">The value of <see cref="Key"/>.</param>
-    /// <exception cref="DataDirectoryException">It is not there, or is none.</exception>
+    /// <exception cref="DataDirectoryException">The file is missing or is not a valid configuration.</exception>
     public QuorumConfiguration ReadCommitted(string path)
     {
         string text = SmallFile.TryRead(disk, path)
@@ -55,15 +53,15 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     }
 
     /// <summary>Reads the proposed configuration; null if there is none.</summary>
-    /// <exception cref="DataDirectoryException">It is none.</exception>
+    /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
     public QuorumConfiguration? ReadNext() => ReadWhole(disk, NextPath);
 
     /// <summary>
-    /// Reads the configuration that a proposed one is to replace: the newest that was committed before it. The static file points to it, unless
-    /// somebody has written another list there since.
+    /// Reads the configuration that a proposal replaces: the newest one committed before it. The static file points to that configuration,
+    /// unless an operator has since written another member list there.
     /// </summary>
-    /// <returns>Null if none was committed here.</returns>
-    /// <exception cref="DataDirectoryException">It is none.</exception>
+    /// <returns>Null if this member has no earlier committed configuration.</returns>
+    /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
     public QuorumConfiguration? ReadReplacedBy(QuorumConfiguration proposed)
     {
         string prefix = Path.GetFileName(_static) + ".dynamic.";
@@ -76,23 +74,23 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
         return newest > 0 ? ReadCommitted(PathOf(newest)) : null;
     }
 
-    /// <summary>Reads a file that holds its version; null if there is none.</summary>
-    /// <exception cref="DataDirectoryException">It is no configuration.</exception>
+    /// <summary>Reads a configuration file that includes its version. Returns null if the file does not exist.</summary>
+    /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
     public static QuorumConfiguration? ReadWhole(IDisk disk, string path) =>
         SmallFile.TryRead(disk, path) is { } text ? Parse(path, () => QuorumConfiguration.Parse(text)) : null;
 
-    /// <summary>Keeps a configuration that was proposed, durably.</summary>
+    /// <summary>Durably saves a proposed configuration.</summary>
     public void SaveNext(QuorumConfiguration configuration) => Replace(NextPath, configuration.ToFileText(withVersion: true));
 
-    /// <summary>Forgets a proposed configuration that can never be committed.</summary>
+    /// <summary>Deletes a proposed configuration that can no longer be committed.</summary>
     public void DeleteNext() => SmallFile.Remove(disk, NextPath);
 
     /// <summary>
-    /// Keeps a configuration that was committed: the dynamic file first, then the static file points to it, then the proposed one goes if
-    /// it is this one or an older one. After a crash between two of them the older configuration and the proposed one are there.
+    /// Saves a committed configuration in three steps: writes the dynamic file, points the static file to it, and deletes the proposal
+    /// unless it is newer. After a crash between two steps, the older configuration and the proposal both still exist.
     /// </summary>
-    /// <param name="configuration">What was committed.</param>
-    /// <param name="dropsClientPort">Whether the member's line says where clients are served, so that the static file must not.</param>
+    /// <param name="configuration">The committed configuration.</param>
+    /// <param name="dropsClientPort">Whether the member's line has a client address, which the static file must then omit.</param>
     public void SaveCommitted(QuorumConfiguration configuration, bool dropsClientPort)
     {
         string path = PathOf(configuration.Version);
@@ -103,7 +101,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
             DeleteNext();
     }
 
-    /// <summary>Copies a static file that still holds the members, once, before it is first rewritten.</summary>
+    /// <summary>Backs up a static file that still lists the members. Call it once, before the first rewrite.</summary>
     public void BackUp()
     {
         if (SmallFile.TryRead(disk, _static) is { } text)
@@ -111,12 +109,12 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     }
 
     /// <summary>
-    /// The static file without the members and without what only they decide, pointing to the dynamic one. Apache loses comments and order
-    /// in this; here every other line stays what it is.
+    /// Removes the members and the settings that they determine from the static file, and points it to the dynamic file. Unlike Apache,
+    /// this preserves comments and the order of the other lines.
     /// </summary>
-    /// <param name="text">The static file.</param>
-    /// <param name="dynamicPath">The dynamic file.</param>
-    /// <param name="dropsClientPort">Whether the client's address goes too.</param>
+    /// <param name="text">The content of the static file.</param>
+    /// <param name="dynamicPath">The path of the dynamic file.</param>
+    /// <param name="dropsClientPort">Whether to remove the client port and address too.</param>
     public static string Rewrite(string text, string dynamicPath, bool dropsClientPort)
     {
         string[] lines = text.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');
@@ -126,7 +124,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
         bool isDropped = false;
         for (int i = 0; i < lines.Length; i++)
         {
-            // What continues an entry has its fate; a comment or an empty line cannot continue one unless it is a part of its value.
+            // A continuation line is kept or dropped with its entry. A comment or blank line is kept unless it is part of a value.
             if (entry < entries.Count && entries[entry].Line == i + 1)
                 isDropped = IsDropped(entries[entry++].Key, dropsClientPort);
             else if (i == 0 || !lines[i - 1].EndsWith('\\'))

@@ -26,7 +26,7 @@ internal static class EditedText
             .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
     }
 
-    /// <summary>Parses decoded text as Java properties, and removes invisible characters around keys and comments after member lines.</summary>
+    /// <summary>Parses Java properties, removing invisible characters around keys and comments after member lines.</summary>
     public static List<PropertyEntry> ParseProperties(string text) =>
     [
         .. JavaProperties.Parse(string.Join('\n', text.Split('\n').Select(static line => line.TrimStart(Invisible))))
@@ -34,7 +34,7 @@ internal static class EditedText
             .Select(static entry => QuorumConfiguration.IsKey(entry.Key) ? entry with { Value = Bare(entry.Value) } : entry),
     ];
 
-    /// <summary>Removes a trailing comment, enclosing quotes and invisible characters. Java keeps all of them as part of the value.</summary>
+    /// <summary>Removes a trailing comment, enclosing quotes and invisible characters, all of which Java keeps in a value.</summary>
     /// <param name="value">A value that is not a password.</param>
     /// <param name="markers">The characters that start a comment after white space.</param>
     public static string Bare(string value, string markers = "#")

@@ -4,20 +4,20 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The two epochs of a member as text files beside its snapshots, as Apache keeps them. On disk holds at every moment: accepted >= current,
-/// and the log has no entry of an epoch above the current one, unless <c>currentEpoch.tmp</c> announces that epoch. Apache's servers look
-/// at it too when they start; without it they would refuse what a crash between log and epoch leaves behind (ZOOKEEPER-1653), and writing
-/// the epoch before the history would let a server outrank better ones (ZOOKEEPER-4643).
+/// Stores a member's two epochs in text files beside its snapshots, as Apache does. Two invariants always hold on disk: accepted >=
+/// current, and the log has no entry from an epoch above the current one unless <c>currentEpoch.tmp</c> announces that epoch. Apache also
+/// reads that file at startup, and would otherwise reject the state after a crash between writing the log and the epoch (ZOOKEEPER-1653).
+/// Writing the epoch first would let a server win elections against more complete histories (ZOOKEEPER-4643).
 /// </summary>
 internal sealed class EpochFiles
 {
-    /// <summary>The file of the highest epoch promised.</summary>
+    /// <summary>The name of the file that stores the accepted epoch.</summary>
     public const string AcceptedName = "acceptedEpoch";
 
-    /// <summary>The file of the epoch whose leader's history is here.</summary>
+    /// <summary>The name of the file that stores the current epoch.</summary>
     public const string CurrentName = "currentEpoch";
 
-    /// <summary>The file of an epoch whose leader's history is being written.</summary>
+    /// <summary>The name of the file that announces an epoch while its leader's history is being written.</summary>
     public const string AnnouncedName = CurrentName + ".tmp";
 
     private const int Missing = -1;
@@ -34,22 +34,22 @@ internal sealed class EpochFiles
         Current = current;
     }
 
-    /// <summary>The highest epoch promised.</summary>
+    /// <summary>The highest epoch that this member has promised to follow.</summary>
     public int Accepted { get; private set; }
 
-    /// <summary>The epoch whose leader's history is here.</summary>
+    /// <summary>The epoch of the last leader whose history this member has stored.</summary>
     public int Current { get; private set; }
 
-    /// <summary>Whether there are any: a member has been here.</summary>
-    /// <param name="disk">The disk.</param>
-    /// <param name="directory">That of the snapshots.</param>
+    /// <summary>Whether the snapshot directory has epoch files, which means that an ensemble member has used it.</summary>
     public static bool Exist(IDisk disk, string directory) => disk.Exists(Path.Combine(directory, CurrentName));
 
-    /// <summary>Reads both files, makes them where a standalone server left none, and completes what a crash interrupted.</summary>
+    /// <summary>
+    /// Reads both files, creates them if a standalone server left none, and completes an update that a crash interrupted.
+    /// </summary>
     /// <param name="disk">The disk.</param>
-    /// <param name="directory">That of the snapshots.</param>
-    /// <param name="last">The end of the log.</param>
-    /// <exception cref="DataDirectoryException">The files do not fit together, or not with the log; nothing was changed.</exception>
+    /// <param name="directory">The snapshot directory.</param>
+    /// <param name="last">The last transaction in the log.</param>
+    /// <exception cref="DataDirectoryException">The files contradict each other or the log. Nothing was changed.</exception>
     public static EpochFiles Open(IDisk disk, string directory, Zxid last)
     {
         int? savedCurrent = Read(disk, directory, CurrentName);
@@ -61,7 +61,7 @@ internal sealed class EpochFiles
             if (announced < last.Epoch)
                 throw Older(directory, current, last);
 
-            // Not the announced one: of a later epoch nothing may have been written yet.
+            // Use the log's epoch: the announced epoch may be a later one of which nothing was written yet.
             current = last.Epoch;
         }
 
@@ -69,20 +69,20 @@ internal sealed class EpochFiles
         if (accepted < current)
             throw Promised(directory, accepted, current);
 
-        // Nothing is known of whether an announcement was synced: it is written again.
+        // An existing announcement may not have been synced, so it is not reused.
         EpochFiles files = new(disk, directory, savedAccepted ?? Missing, savedCurrent ?? Missing);
         files.Save(accepted, current);
         return files;
     }
 
-    /// <summary>Makes both durable.</summary>
+    /// <summary>Durably saves both epochs.</summary>
     /// <exception cref="DiskException">Fatal.</exception>
     public void Save(int accepted, int current)
     {
         if (accepted < Accepted || current < Current || accepted < current)
             throw new InvalidOperationException($"Epochs {accepted} and {current} cannot follow {Accepted} and {Current}.");
 
-        // In this order, so that no crash leaves a current epoch that was never accepted.
+        // Write the accepted epoch first, so that a crash cannot leave a current epoch that was never accepted.
         if (accepted != Accepted)
             Write(AcceptedName, accepted);
         Accepted = accepted;
@@ -98,8 +98,8 @@ internal sealed class EpochFiles
     }
 
     /// <summary>
-    /// Entries of an epoch, or a snapshot of it, are about to be written while the current epoch is lower. To be called before anything of
-    /// them is; costs nothing when it is known already.
+    /// Durably announces an epoch above the current one. Call it before writing any entry or snapshot of that epoch. Does nothing if the
+    /// epoch is already current or announced.
     /// </summary>
     /// <exception cref="DiskException">Fatal.</exception>
     public void Announce(int epoch)
@@ -109,7 +109,7 @@ internal sealed class EpochFiles
         if (epoch > Accepted)
             throw new InvalidOperationException($"Cannot write entries of epoch {epoch}: the accepted epoch is {Accepted}.");
 
-        // An announcement that entries rely on is replaced, never overwritten.
+        // Logged entries may depend on an earlier announcement, so replace the file atomically instead of overwriting it.
         Write(AnnouncedName, epoch);
         _announced = epoch;
     }

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The first 16 bytes of a log or snapshot: magic, format version and a database id that Apache never looks at.</summary>
+/// <summary>The first 16 bytes of a log or snapshot: a magic number, the format version, and a database ID that Apache ignores.</summary>
 internal static class FileHeader
 {
-    /// <summary>Bytes of the header.</summary>
+    /// <summary>The size of the header in bytes.</summary>
     public const int Length = 16;
 
     /// <summary>"ZKLG".</summary>
@@ -22,7 +22,7 @@ internal static class FileHeader
     /// <summary>Writes the header of a snapshot.</summary>
     public static void WriteSnapshot(Span<byte> destination) => Write(destination, SnapshotMagic, databaseId: -1);
 
-    /// <summary>The magic number; nothing else is checked, as in Apache's reader.</summary>
+    /// <summary>Reads the magic number. Apache's reader checks no other field, so neither does this one.</summary>
     public static int ReadMagic(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32BigEndian(header);
 
     private static void Write(Span<byte> destination, int magic, long databaseId)

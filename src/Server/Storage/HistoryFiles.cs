@@ -3,26 +3,26 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The entries that were to be read are not in the files any more: whoever needs them needs a snapshot.</summary>
+/// <summary>The requested entries are no longer in the log files, so the member that needs them must receive a snapshot.</summary>
 internal sealed class HistoryGoneException(string message) : StorageException(message);
 
-/// <summary>When a lagging member gets entries from the files, and when a snapshot.</summary>
+/// <summary>Decides whether a lagging member receives entries from the log files or a snapshot.</summary>
 internal static class HistoryFiles
 {
-    /// <summary>So much is cheaper to send than to think about.</summary>
+    /// <summary>Up to this many bytes of entries are cheap enough to send regardless of the snapshot's size.</summary>
     public const long AlwaysCheap = 256 * 1024;
 
     /// <summary>
-    /// Finds the last entry at or before a transaction from which on the files have no gap. Inside an epoch the numbers show that; from one
-    /// epoch to the next nothing does, unless both are behind a state that is known to have become what follows.
+    /// Finds the last entry at or before a transaction, provided that the files have no gap after it. Within an epoch, the zxids reveal a
+    /// gap. Between epochs they do not, so a change of epoch is accepted only from the trusted transaction onward.
     /// </summary>
-    /// <param name="log">Reads files.</param>
-    /// <param name="files">Those behind the lagging member's last transaction, listed before <paramref name="trusted"/> was asked for.</param>
+    /// <param name="log">Reads the files.</param>
+    /// <param name="files">The logs after the member's last transaction. List them before reading <paramref name="trusted"/>.</param>
     /// <param name="after">The lagging member's last transaction.</param>
-    /// <param name="upTo">Where memory begins; durable.</param>
-    /// <param name="trusted">The files behind this one are this member's own history without a gap, and it is a state of that history.</param>
-    /// <param name="maxBytes">Entries that are more than this are dearer than a snapshot.</param>
-    /// <returns>The entry; null if a snapshot is the better way, or the only one.</returns>
+    /// <param name="upTo">The transaction at which the in-memory history begins. It must be durable.</param>
+    /// <param name="trusted">A transaction in this member's history after which the files have no gap.</param>
+    /// <param name="maxBytes">The size above which a snapshot is cheaper than the entries.</param>
+    /// <returns>The entry's zxid, or null if a snapshot is cheaper or required.</returns>
     public static Zxid? Locate(
         LogReader log, List<(Zxid First, string Path)> files, Zxid after, Zxid upTo, Zxid trusted, long maxBytes)
     {
@@ -33,7 +33,7 @@ internal static class HistoryFiles
         }
         catch (Exception error) when (error is CorruptLogException or DiskException)
         {
-            // Purged meanwhile; or damaged: a start would say so and end, but a member that leads still has its tree.
+            // The file was purged or is damaged. Damage would stop a startup, but a leader can still send a snapshot of its tree.
             return null;
         }
     }
@@ -71,8 +71,8 @@ internal static class HistoryFiles
 }
 
 /// <summary>
-/// Reads a piece of the history from the log files in slices, while the log grows, is rolled and purged: the files it needs are pinned.
-/// Used by one thread at a time.
+/// Reads a range of the history from the log files in batches. It pins the files that it needs, because the log may grow, roll and be
+/// purged meanwhile. Not thread-safe.
 /// </summary>
 internal sealed class HistoryReader : IDisposable
 {
@@ -81,10 +81,10 @@ internal sealed class HistoryReader : IDisposable
     private readonly Zxid _upTo;
     private readonly Zxid _trusted;
 
-    /// <param name="cursor">Over the files.</param>
-    /// <param name="pin">Keeps them.</param>
+    /// <param name="cursor">A cursor over the log files.</param>
+    /// <param name="pin">Protects the files from purges.</param>
     /// <param name="upTo">The last entry to read.</param>
-    /// <param name="trusted">As in <see cref="HistoryFiles"/>, asked for when the files were listed and pinned.</param>
+    /// <param name="trusted">As in <see cref="HistoryFiles"/>. Read it after the files are listed and pinned.</param>
     public HistoryReader(LogCursor cursor, LogPin pin, Zxid upTo, Zxid trusted)
     {
         _cursor = cursor;
@@ -93,14 +93,14 @@ internal sealed class HistoryReader : IDisposable
         _trusted = trusted;
     }
 
-    /// <summary>The last entry handed out.</summary>
+    /// <summary>The last entry returned.</summary>
     public Zxid Last => _pin.After;
 
     /// <summary>Adds the next entries to a batch.</summary>
-    /// <param name="batch">Takes them.</param>
-    /// <param name="bytes">About how many bytes, but at least one entry.</param>
-    /// <returns>Whether there are more.</returns>
-    /// <exception cref="HistoryGoneException">They were purged, because this member lagged too far, or are not as they were found.</exception>
+    /// <param name="batch">Receives the entries.</param>
+    /// <param name="bytes">The approximate number of bytes to add. At least one entry is added.</param>
+    /// <returns>Whether more entries remain.</returns>
+    /// <exception cref="HistoryGoneException">The entries were purged because the member lagged too far, or the files changed.</exception>
     public bool Read(LogBatch batch, int bytes)
     {
         int limit = batch.Bytes.Length + bytes;
@@ -140,7 +140,7 @@ internal sealed class HistoryReader : IDisposable
         }
         while (_cursor.Zxid <= after);
 
-        // The files may have been purged since the piece was located, or be damaged; from one epoch to the next only trust shows that.
+        // The files may have been purged or damaged since they were located. Only the trusted zxid rules out a gap between epochs.
         if (_cursor.Zxid != after.Next && (_cursor.Zxid.Epoch <= after.Epoch || after < _trusted))
             throw new HistoryGoneException($"The log files have a gap: {_cursor.Zxid} follows {after}.");
     }

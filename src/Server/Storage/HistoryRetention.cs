@@ -15,7 +15,7 @@ internal sealed record HistoryPolicy(TimeSpan Duration, long? ReserveBytes, Func
 /// </summary>
 internal sealed class HistoryRetention(IDisk disk, StorageOptions options, HistoryPolicy policy)
 {
-    /// <summary>One snapshot stays for each of this many parts of the period. The history is at most one part longer than required.</summary>
+    /// <summary>One snapshot is kept in each of this many parts of the period. The history is at most one part too long.</summary>
     private const int Parts = 8;
 
     private readonly DiskReserve _reserve = new(disk, options, policy.ReserveBytes);
@@ -44,7 +44,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         doomed.RemoveAll(kept.Contains);
     }
 
-    /// <summary>A snapshot has no time. The first transaction of the next log is no earlier, so using its time never shortens the history.</summary>
+    /// <summary>Dates a snapshot by the next log's first transaction, which is no earlier, so the history is never too short.</summary>
     private Start StartOf(SnapshotFile file, List<(Zxid First, string Path)> logs, long now)
     {
         int log = logs.FindLastIndex(log => log.First <= file.Last);
@@ -53,7 +53,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
     }
 
     /// <summary>
-    /// Gives up the oldest history until the next snapshots and logs fit well above the reserve. Closer to the reserve, the server would
+    /// Drops the oldest history until the next snapshots and logs fit well above the reserve. Closer to the reserve, the server would
     /// delete all history at once.
     /// </summary>
     private int FitOnDisk(List<Start> starts, int first, SnapshotFile newest, List<(Zxid First, string Path)> logs)

@@ -3,22 +3,21 @@ using System.Globalization;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The file <c>myid</c>: which member of the ensemble a data directory belongs to. The operator writes it, or a server whose options say its
-/// number: no other member may ever go on with its votes and acknowledgements.
+/// The <c>myid</c> file, which names the member that owns a data directory. The operator writes it, or the server does if its options
+/// specify an ID. No other member may ever take over the directory's votes and acknowledgements.
 /// </summary>
 internal static class MyIdFile
 {
-    /// <summary>The name, in the data directory itself.</summary>
+    /// <summary>The name of the file, which is directly in the data directory.</summary>
     public const string Name = "myid";
 
-    /// <summary>What fits into the top byte of a session id beside the mark of TTL znodes.</summary>
+    /// <summary>The largest ID that fits in the top byte of a session ID without colliding with the marker of TTL znodes.</summary>
     public const long MaxWithExtendedTypes = 254;
 
-    /// <summary>Reads the number in the first line that is not blank or a comment.</summary>
-    /// <param name="disk">The disk.</param>
-    /// <param name="dataDirectory">Where it is.</param>
-    /// <param name="extendedTypes">Whether TTL znodes are on, which bounds the number.</param>
-    /// <exception cref="DataDirectoryException">There is none, or no number.</exception>
+    /// <summary>
+    /// Reads the ID from the first line that is not blank or a comment. <c>extendedTypes</c> (TTL znodes) limits its range.
+    /// </summary>
+    /// <exception cref="DataDirectoryException">The file is missing or does not contain a valid ID.</exception>
     public static long Read(IDisk disk, string dataDirectory, bool extendedTypes)
     {
         string path = Path.Combine(dataDirectory, Name);
@@ -28,12 +27,12 @@ internal static class MyIdFile
         return Parse(path, text, extendedTypes);
     }
 
-    /// <summary>The number that the options say, or else the file. Both may say it, but not two numbers.</summary>
+    /// <summary>Returns the ID from the options, or else from the file. If both specify one, they must agree.</summary>
     /// <param name="disk">The disk.</param>
-    /// <param name="dataDirectory">Where the file is.</param>
-    /// <param name="wanted">What the options say; null if they do not.</param>
-    /// <param name="extendedTypes">Whether TTL znodes are on, which bounds the number.</param>
-    /// <exception cref="DataDirectoryException">There is none, or the directory is another member's.</exception>
+    /// <param name="dataDirectory">The directory that contains the file.</param>
+    /// <param name="wanted">The ID from the options, or null.</param>
+    /// <param name="extendedTypes">Whether TTL znodes are enabled, which limits the ID.</param>
+    /// <exception cref="DataDirectoryException">There is no valid ID, or the directory belongs to another member.</exception>
     public static long Find(IDisk disk, string dataDirectory, long? wanted, bool extendedTypes)
     {
         if (wanted is not { } id)
@@ -51,7 +50,7 @@ internal static class MyIdFile
         return id;
     }
 
-    /// <summary>Writes the number where there is none, durably.</summary>
+    /// <summary>Durably writes the ID if the file does not exist.</summary>
     public static void WriteIfMissing(IDisk disk, string dataDirectory, long id)
     {
         string path = Path.Combine(Path.GetFullPath(dataDirectory), Name);

@@ -13,7 +13,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
 
     private const int CopyBytes = 1 << 20;
 
-    /// <summary>How many more sets of files fit.</summary>
+    /// <summary>The number of unused quarantine folders.</summary>
     public int Room => FreeSlots().Count();
 
     /// <summary>Whether the data directory has any snapshot or log.</summary>

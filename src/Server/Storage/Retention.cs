@@ -3,13 +3,13 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Which files may go, by Apache's rule: the newest whole snapshots stay, and of the logs the one that the oldest of them continues in and
-/// everything behind it. A snapshot can therefore be lost later without losing a transaction.
+/// Selects the files to purge by Apache's rule. It keeps the newest intact snapshots, the log that continues the oldest of them, and all
+/// later logs. A snapshot can therefore be lost later without losing a transaction.
 /// </summary>
 internal static class Retention
 {
     /// <summary>Plans a purge.</summary>
-    /// <param name="whole">Whole snapshots, newest first.</param>
+    /// <param name="whole">The intact snapshots, newest first.</param>
     /// <param name="all">All snapshots, newest first.</param>
     /// <param name="logs">Logs, oldest first.</param>
     /// <param name="keep">How many snapshots to keep; 0 keeps everything.</param>
@@ -34,22 +34,22 @@ internal static class Retention
     }
 
     /// <summary>
-    /// Which of the logs that no snapshot needs stay for members that lag: as far back as one could still be given entries of them. Who is
-    /// away and how far he got need not be known for that, and whoever leads when he comes back has them too. What is dearer to send than a
-    /// snapshot stays so, because the log grows by more than that part of the tree.
+    /// Decides which logs stay for lagging members although no snapshot needs them: as far back as sending entries is cheaper than a
+    /// snapshot. This needs no knowledge of which members are down or how far they got, and any future leader has the same logs. Entries
+    /// that cost more to send than a snapshot always will, because the log grows faster than that fraction of the tree.
     /// </summary>
-    /// <param name="logs">All logs, oldest first, with the bytes in them.</param>
-    /// <param name="firstKept">The first that stays in any case.</param>
-    /// <param name="cheap">How many bytes of entries are sent rather than a snapshot.</param>
-    /// <param name="room">How many bytes of logs may stay for this.</param>
-    /// <returns>The first that stays.</returns>
+    /// <param name="logs">All logs, oldest first, with their data lengths.</param>
+    /// <param name="firstKept">The index of the first log that stays regardless.</param>
+    /// <param name="cheap">The most bytes of entries that are sent instead of a snapshot.</param>
+    /// <param name="room">The most bytes of logs to keep for lagging members.</param>
+    /// <returns>The index of the first log to keep.</returns>
     public static int KeepForLagging(IReadOnlyList<(Zxid First, long Length)> logs, int firstKept, long cheap, long room)
     {
         long behind = 0;
         for (int i = firstKept; i < logs.Count; i++)
             behind += logs[i].Length;
 
-        // The member's last entry may be the last of a file: that one is needed to know it by.
+        // Keep one more file: the member's last entry may be at its end, and is needed to match the member's history.
         int kept = firstKept;
         while (kept > 0 && behind <= cheap && logs[kept - 1].Length <= room)
         {

@@ -5,8 +5,8 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Carries out an operator's decision to accept the loss of data on a member. All files are copied to the quarantine folder first. Then the
-/// member keeps the readable beginning of its history, forgets what it knew to be committed, and can vote again.
+/// Carries out an operator's decision to accept data loss on a member. It first copies all files to the quarantine folder. The member then
+/// keeps the readable prefix of its history, resets its commit record, and can vote again.
 /// </summary>
 internal sealed class Salvage(IDisk disk, StorageOptions options)
 {
@@ -16,9 +16,9 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
     private readonly SnapshotStore _snapshots = new(disk, options.SnapshotFiles, options.MaxEntryLength);
     private readonly LogReader _log = new(disk, options.LogFiles, options.MaxEntryLength);
 
-    /// <summary>Salvages the directory if the operator has asked for it. The permission is then used up.</summary>
+    /// <summary>Salvages the directory if the operator has created the permission file, and then deletes that file.</summary>
     /// <param name="load">Builds the tree, and throws if a file cannot be decoded.</param>
-    /// <returns>What was done, in words; null if there was no permission.</returns>
+    /// <returns>A description of the result, or null if there is no permission file.</returns>
     public string? RunIfPermitted(Action<StorageRecovery> load)
     {
         string permission = Path.Combine(options.DataDirectory, PermissionName);

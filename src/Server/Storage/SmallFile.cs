@@ -3,16 +3,16 @@ using System.Text;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Files of a few lines that operators and Apache's servers read too. Each is replaced as a whole: after a crash it is the old one or the
-/// new one.
+/// Reads and writes short text files that operators and Apache servers also read. Each file is replaced atomically, so a crash leaves
+/// either the old or the new content.
 /// </summary>
 internal static class SmallFile
 {
-    /// <summary>What none of these files exceeds.</summary>
+    /// <summary>The maximum size of such a file in bytes.</summary>
     public const int MaxLength = 1024 * 1024;
 
     /// <summary>The text of a file, or null if there is none.</summary>
-    /// <exception cref="DataDirectoryException">It is larger than any such file is.</exception>
+    /// <exception cref="DataDirectoryException">The file exceeds the maximum size.</exception>
     public static string? TryRead(IDisk disk, string path)
     {
         if (!disk.Exists(path))
@@ -26,12 +26,8 @@ internal static class SmallFile
         return EditedText.Decode(bytes.AsSpan(0, file.Read(bytes, 0)));
     }
 
-    /// <summary>Writes a file under another name, makes it durable, and gives it its name, durably.</summary>
-    /// <param name="disk">The disk.</param>
-    /// <param name="unfinished">Where to write; in the same directory.</param>
-    /// <param name="path">The file.</param>
-    /// <param name="text">All of it.</param>
-    /// <exception cref="DiskException">The file is the old one, or with <see cref="DiskSyncException"/> one of the two.</exception>
+    /// <summary>Writes and syncs the file <c>unfinished</c>, and durably renames it to <c>path</c> in the same directory.</summary>
+    /// <exception cref="DiskException">The old content remains. After a <see cref="DiskSyncException"/>, it may be either.</exception>
     public static void Replace(IDisk disk, string unfinished, string path, string text)
     {
         using (IDiskFile file = disk.Open(unfinished, DiskOpenMode.Create))

@@ -3,22 +3,21 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <content>
-/// What only a member of an ensemble does with its disk: cut its history, let a snapshot take its place, read it back for others. The first
-/// two are for the thread of the log, and nobody may be writing a snapshot meanwhile: it would be of a tree that is going away.
+/// The operations that only an ensemble member needs: truncating its history, installing a snapshot, and reading history for others. The
+/// first two run on the log's thread. No snapshot may be written meanwhile, because it would capture a tree that is being replaced.
 /// </content>
 internal sealed partial class StorageEngine
 {
     /// <summary>
-    /// The files behind this transaction are this member's history without a gap, and it is a state of that history. What is older may have
-    /// gaps from one epoch to the next that do not show: Apache's servers leave such, and purging does. To be asked for behind the listing
-    /// of files: it is raised before any go.
+    /// A transaction in this member's history after which the files have no gap. Older files may have undetectable gaps between epochs,
+    /// left by Apache or by a purge. Read this value after listing the files, because it is raised before any file is deleted.
     /// </summary>
     public Zxid Trusted => new(Volatile.Read(ref _trusted));
 
-    /// <summary>How many bytes of logs may stay for members that lag.</summary>
+    /// <summary>The most bytes of logs to keep for lagging members.</summary>
     public long MaxLaggingLogBytes => _options.MaxLaggingLogBytes;
 
-    /// <summary>Why the snapshots and logs cannot be used; null if they can. They stay untouched until a leader's snapshot is durable.</summary>
+    /// <summary>Why the snapshots and logs are unusable, or null. They stay untouched until a leader's snapshot is durable.</summary>
     public string? Unusable { get; private set; }
 
     private LogReader Reader => new(_disk, _options.LogFiles, _options.MaxEntryLength);
@@ -34,9 +33,9 @@ internal sealed partial class StorageEngine
         }
     }
 
-    /// <summary>During the start: marks the files as unusable and goes on as if there were none.</summary>
-    /// <param name="reason">Why.</param>
-    /// <param name="isLasting">False if the next start is to look again, because the files may only be missing for now.</param>
+    /// <summary>At startup, marks the files as unusable and continues as if there were none.</summary>
+    /// <param name="reason">Why the files are unusable.</param>
+    /// <param name="isLasting">False if the next startup should check again, because the files may be missing only temporarily.</param>
     public void SetAside(string reason, bool isLasting = true)
     {
         if (isLasting)
@@ -47,17 +46,17 @@ internal sealed partial class StorageEngine
         ContinueBehind(Zxid.Zero);
     }
 
-    /// <summary>Removes what a snapshot from a leader has left behind it, at the start of a member.</summary>
+    /// <summary>At a member's startup, removes the files that a leader's snapshot has made obsolete.</summary>
     public void Fence(List<string> notes)
     {
         if (Recovery.Snapshot is { } newest)
             new SnapshotInstallation(_disk, _options, _snapshots).Fence(newest.Last, notes);
     }
 
-    /// <summary>Cuts the history behind a transaction.</summary>
-    /// <param name="last">What is to be the last one.</param>
-    /// <returns>What a start would find now, for the tree to be built from; null if the files cannot be cut there: nothing has changed.</returns>
-    /// <exception cref="StorageException">Fatal: what is on disk is unknown.</exception>
+    /// <summary>Removes the history after a transaction.</summary>
+    /// <param name="last">The last transaction to keep.</param>
+    /// <returns>The state from which to rebuild the tree, or null if the files cannot be truncated there and are unchanged.</returns>
+    /// <exception cref="StorageException">Fatal: the state on disk is unknown.</exception>
     public StorageRecovery? Truncate(Zxid last)
     {
         lock (_purging)
@@ -76,11 +75,11 @@ internal sealed partial class StorageEngine
         }
     }
 
-    /// <summary>Lets a snapshot from the leader take the place of log and snapshots.</summary>
-    /// <param name="last">The transaction that it is the state after.</param>
-    /// <param name="snapshot">The snapshot, complete.</param>
+    /// <summary>Replaces the logs and snapshots with a snapshot from the leader.</summary>
+    /// <param name="last">The last transaction in the snapshot.</param>
+    /// <param name="snapshot">The completely received snapshot.</param>
     /// <returns>The quarantine folder to which unusable files were moved, or null.</returns>
-    /// <exception cref="StorageException">Fatal: what is on disk is unknown.</exception>
+    /// <exception cref="StorageException">Fatal: the state on disk is unknown.</exception>
     public string? Install(Zxid last, IReceivedSnapshot snapshot)
     {
         lock (_purging)
@@ -99,11 +98,11 @@ internal sealed partial class StorageEngine
     }
 
     /// <summary>
-    /// The last entry at or before a transaction from which on the files have no gap, if they are a cheaper way than a snapshot. For any
-    /// thread; takes as long as reading them.
+    /// Finds the last entry at or before a transaction, or null if the files have a gap after it or a snapshot is cheaper to send. Any
+    /// thread may call it. It blocks while it reads the files.
     /// </summary>
     /// <param name="after">A lagging member's last transaction.</param>
-    /// <param name="upTo">Where memory begins; durable.</param>
+    /// <param name="upTo">The transaction at which the in-memory history begins. It must be durable.</param>
     public Zxid? LocateHistory(Zxid after, Zxid upTo)
     {
         if (_options.SnapshotSizeFactor < 0)
@@ -116,9 +115,9 @@ internal sealed partial class StorageEngine
         return HistoryFiles.Locate(reader, files, after, upTo, Trusted, limit);
     }
 
-    /// <summary>Opens a piece of the history that was located. For any thread.</summary>
-    /// <param name="after">An entry, or <see cref="Trusted"/>.</param>
-    /// <param name="upTo">The last entry to read; durable.</param>
+    /// <summary>Opens a range of the history that <c>LocateHistory</c> found. Any thread may call it.</summary>
+    /// <param name="after">The entry after which to start, or <see cref="Trusted"/>.</param>
+    /// <param name="upTo">The last entry to read. It must be durable.</param>
     public HistoryReader OpenHistory(Zxid after, Zxid upTo)
     {
         LogPin pin = _pins.Add(after);
@@ -142,7 +141,7 @@ internal sealed partial class StorageEngine
             : throw new StorageException($"The log was truncated after {last}, but recovery would end at {found.Last}.");
     }
 
-    /// <summary>How many bytes of entries are sent to a lagging member rather than the newest snapshot.</summary>
+    /// <summary>The most bytes of entries that a lagging member receives instead of the newest snapshot.</summary>
     private long CheaperThanSnapshot()
     {
         long snapshot = _snapshots.Files().Select(static file => file.Length).FirstOrDefault();
@@ -151,7 +150,7 @@ internal sealed partial class StorageEngine
 
     private void KeepForOthers(List<string> doomed, List<(Zxid First, string Path)> logs, bool forLagging)
     {
-        // Logs can be thousands, too many to look for each among all others.
+        // Use a set, because there can be thousands of logs.
         HashSet<string> going = new(doomed, StringComparer.Ordinal);
         int firstKept = logs.FindIndex(log => !going.Contains(log.Path));
         if (firstKept < 0)
@@ -167,7 +166,7 @@ internal sealed partial class StorageEngine
 
     private int KeepForOthers(List<string> doomed, List<(Zxid First, string Path)> logs, int firstKept, bool forLagging)
     {
-        // The last one, if it stays, is being written, and has hardly begun when a snapshot has just been.
+        // If the last log stays, it counts as empty: it is still being written, and was started with the snapshot that just finished.
         List<(Zxid First, long Length)> sizes =
             logs.ConvertAll(log => (log.First, firstKept < logs.Count && log == logs[^1] ? 0 : DataLength(log.Path)));
         int kept = _pins.Keep(sizes, firstKept);
@@ -177,12 +176,12 @@ internal sealed partial class StorageEngine
             kept = Math.Min(kept, Retention.KeepForLagging(sizes, firstKept, cheap, _options.MaxLaggingLogBytes));
         }
 
-        // They stand behind the snapshots, the oldest first.
+        // The list ends with the logs, oldest first.
         doomed.RemoveRange(doomed.Count - (firstKept - kept), firstKept - kept);
         return kept;
     }
 
-    /// <summary>Without the padding that a process which was killed has left.</summary>
+    /// <summary>The length of a log without the padding that a killed process leaves.</summary>
     private long DataLength(string path)
     {
         using IDiskFile file = _disk.Open(path, DiskOpenMode.Read);

@@ -3,18 +3,18 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <content>
-/// Where the disk is short of room, no more is kept than a start needs. Nothing else would end that: whoever is refused writes nothing, so no
-/// snapshot becomes due behind which files could go.
+/// When disk space is low, only the files that recovery needs are kept. The shortage would not end otherwise: rejected writes add nothing
+/// to the log, so no snapshot becomes due and no purge follows.
 /// </content>
 internal sealed partial class StorageEngine
 {
-    /// <summary>The newest snapshot all of which was found to be right, and the newest file then: what is newer than the one is damaged.</summary>
+    /// <summary>The newest snapshot file at the last verification, and the newest intact one. Files after that one are damaged.</summary>
     private (SnapshotFile Newest, SnapshotFile Whole)? _proven;
 
-    /// <summary>Deletes everything but the newest whole snapshot, and the logs that a start from it needs.</summary>
+    /// <summary>Deletes everything except the newest intact snapshot and the logs that recovery from it needs.</summary>
     /// <param name="pause">As for <see cref="Purge"/>.</param>
     /// <param name="isHurried">As for <see cref="Purge"/>.</param>
-    /// <returns>What was deleted.</returns>
+    /// <returns>The paths of the deleted files.</returns>
     public IReadOnlyList<string> PurgeToNewest(Action<TimeSpan>? pause = null, Func<bool>? isHurried = null)
     {
         if (_options.SnapRetainCount == 0)
@@ -30,7 +30,7 @@ internal sealed partial class StorageEngine
             whole = FindProven(files);
         }
 
-        // There will be no other to fall back on, so every byte of it is read. That may take long, and nobody waits for it.
+        // No fallback snapshot will remain, so verify this one completely. That can be slow, so it runs outside the lock.
         whole ??= _snapshots.FindWhole(isHurried);
         if (whole is not { } kept || files.Count == 0)
             return [];
@@ -39,7 +39,7 @@ internal sealed partial class StorageEngine
         int plan;
         lock (_purging)
         {
-            // Meanwhile the history may have become another one.
+            // The history may have changed while the lock was released.
             if (_plan != before)
                 return [];
             _proven = (files[0], kept);
@@ -50,7 +50,7 @@ internal sealed partial class StorageEngine
         return CarryOut(plan, doomed, pause, isHurried);
     }
 
-    /// <summary>Bytes of the newest whole snapshot, of newer ones, and of the logs that a start needs: what could go for another snapshot.</summary>
+    /// <summary>The bytes that a new snapshot could free: the newest intact snapshot, any newer ones, and the logs it needs.</summary>
     public long BytesNeeded()
     {
         List<SnapshotFile> files = _snapshots.Files();
@@ -68,7 +68,7 @@ internal sealed partial class StorageEngine
         return bytes;
     }
 
-    /// <summary>What was proven, as long as it is there and nothing newer has come.</summary>
+    /// <summary>Returns the verified snapshot if it still exists and no newer snapshot has appeared.</summary>
     private SnapshotFile? FindProven(List<SnapshotFile> files) =>
         _proven is { } proven && files is [var newest, ..] && newest == proven.Newest && files.Contains(proven.Whole) ? proven.Whole : null;
 
@@ -86,10 +86,10 @@ internal sealed partial class StorageEngine
         return doomed;
     }
 
-    /// <summary>The first log that a start from a snapshot needs; their number if it needs none.</summary>
+    /// <summary>The index of the first log that recovery from a snapshot needs, or the number of logs if it needs none.</summary>
     private int FirstNeeded(List<(Zxid First, string Path)> logs, Zxid snapshot)
     {
-        // Mostly a log shows by the beginning of the next one that it holds nothing more. The last one has no next as long as nothing is written.
+        // The name of the next log usually shows where a log ends. The last log has no successor until the next write, so use _ended.
         Zxid ended = new(Volatile.Read(ref _ended));
         return ended <= snapshot
             ? logs.Count(log => log.First <= ended)

@@ -4,8 +4,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Everything the host does with the disk. One thread at a time uses the log (<see cref="AppendAndFlush"/>, <see cref="Roll"/>), and
-/// another one may at the same time write a snapshot and purge: the two sides share no state but the directory. Purges wait for each other.
+/// The host's access to the disk. One thread at a time uses the log (<see cref="AppendAndFlush"/>, <see cref="Roll"/>). Another thread may
+/// write a snapshot and purge at the same time. Purges wait for each other.
 /// </summary>
 internal sealed partial class StorageEngine : ILogStore, IDisposable
 {
@@ -20,13 +20,15 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
     private readonly LogPins _pins;
     private long _trusted;
 
-    /// <summary>No file but the one that is being written has anything beyond this transaction.</summary>
+    /// <summary>Only the log that is being written can contain transactions after this one.</summary>
     private long _ended;
 
-    /// <summary>What there was behind the newest snapshot at the start, or after a cut: it counts until the next roll.</summary>
+    /// <summary>
+    /// The log after the newest snapshot at startup or after a truncation. It counts toward the limits until the next roll.
+    /// </summary>
     private (long Records, long Bytes) _found;
 
-    /// <summary>Numbers the plans of purges. Only the newest is carried out, and none that was made for files of another history.</summary>
+    /// <summary>The number of the current purge plan. A newer plan or a change of history cancels the earlier plans.</summary>
     private int _plan;
     private volatile bool _hasSnapshot;
     private long _recordLimit;
@@ -48,25 +50,23 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         DrawLimits();
     }
 
-    /// <summary>What was on disk at the start.</summary>
+    /// <summary>The state found on disk at startup.</summary>
     public StorageRecovery Recovery { get; private set; }
 
     /// <summary>The last transaction appended or recovered.</summary>
     public Zxid Last => _log.Last;
 
     /// <summary>
-    /// Whether the log has grown enough since the last roll for another snapshot: then <see cref="Roll"/>, and unless one is being
-    /// written, <see cref="BeginSnapshot"/>. What earlier processes have logged counts too: else one that never lives long enough would
-    /// never write a snapshot, and never purge.
+    /// Whether the log has grown enough since the last roll for another snapshot. If so, call <see cref="Roll"/>, and then
+    /// <see cref="BeginSnapshot"/> unless a snapshot is in progress. Records from earlier processes count too, or a server that restarts
+    /// often would never write a snapshot or purge.
     /// </summary>
     public bool IsSnapshotDue =>
         _found.Records + _log.RecordsSinceRoll > _recordLimit
         || (_options.SnapSizeLimitKiB > 0 && _found.Bytes + _log.BytesSinceRoll > _byteLimit);
 
-    /// <summary>Opens a data directory: locks it, reads and checks what is there, cuts off torn writes.</summary>
-    /// <param name="disk">The disk.</param>
-    /// <param name="options">Where and how.</param>
-    /// <exception cref="StorageException">The message says what is wrong with which file and what the operator can do.</exception>
+    /// <summary>Locks a data directory, reads and checks its files, and truncates torn writes.</summary>
+    /// <exception cref="StorageException">The message names the file, the problem and the remedy.</exception>
     public static StorageEngine Open(IDisk disk, StorageOptions options)
     {
         options.Validate();
@@ -98,8 +98,8 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         }
     }
 
-    /// <summary>Writes a turn's transactions and makes them durable. In a new directory a snapshot has to be completed first.</summary>
-    /// <exception cref="DiskException">Fatal: the log accepts nothing any more.</exception>
+    /// <summary>Writes a batch of transactions and makes them durable. A new directory needs a completed snapshot first.</summary>
+    /// <exception cref="DiskException">Fatal: the log accepts no further writes.</exception>
     public void AppendAndFlush(LogBatch batch)
     {
         // Apache refuses a log that no snapshot precedes.
@@ -120,7 +120,7 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
     /// <exception cref="DiskException">Fatal.</exception>
     public void RequireDirectories() => _directory.RequireInPlace();
 
-    /// <summary>Ends the present log file and draws the distance to the next snapshot.</summary>
+    /// <summary>Ends the current log file and picks random limits for the next snapshot.</summary>
     public void Roll()
     {
         RequireDirectories();
@@ -130,7 +130,7 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         DrawLimits();
     }
 
-    /// <summary>Begins the snapshot of the state after <paramref name="last"/>; it counts when completed.</summary>
+    /// <summary>Begins a snapshot of the state after <paramref name="last"/>. It takes effect only when completed.</summary>
     public SnapshotFileWriter BeginSnapshot(Zxid last)
     {
         RequireDirectories();
@@ -138,13 +138,13 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
     }
 
     /// <summary>
-    /// Deletes snapshots and logs that nobody needs any more, the least needed first, and only so many at a time: a directory that comes from
-    /// elsewhere may have thousands, each of which is open until its room is given back.
+    /// Deletes obsolete snapshots and logs in small batches, the least needed first. An imported directory can have thousands of files, and
+    /// each stays open until its space is freed.
     /// </summary>
-    /// <param name="pause">Waits so long between two pieces of the work that the file system has with it; null for no pauses.</param>
-    /// <param name="forLagging">Whether logs are kept for members that may come back: not where the disk has no room for them.</param>
-    /// <param name="isHurried">Whether somebody waits for the end: then the rest stays for the next time.</param>
-    /// <returns>What was deleted.</returns>
+    /// <param name="pause">Waits for the given time between two steps of freeing space. Null means no pauses.</param>
+    /// <param name="forLagging">Whether to keep logs for lagging members. Pass false if disk space is low.</param>
+    /// <param name="isHurried">Returns true to stop early and leave the remaining files for the next purge.</param>
+    /// <returns>The paths of the deleted files.</returns>
     public IReadOnlyList<string> Purge(Action<TimeSpan>? pause = null, bool forLagging = true, Func<bool>? isHurried = null)
     {
         List<string> doomed;
@@ -158,14 +158,14 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         return CarryOut(plan, doomed, pause, isHurried);
     }
 
-    /// <summary>Bytes of the snapshot files.</summary>
+    /// <summary>The total size of the snapshot files.</summary>
     public long SnapshotBytes() => _snapshots.Files().Sum(file => file.Length);
 
-    /// <summary>Bytes of the log files, padding of the present one included.</summary>
+    /// <summary>The total size of the log files, including the padding of the current one.</summary>
     public long LogBytes() =>
         _disk.List(_options.LogFiles).Where(entry => DataFileName.TryParseLog(entry.Name, out _)).Sum(entry => entry.Length);
 
-    /// <summary>Ends in order: everything appended is durable and the log carries no padding.</summary>
+    /// <summary>Closes gracefully: makes all appended entries durable and removes the log's padding.</summary>
     public void Close()
     {
         try
@@ -178,7 +178,7 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         }
     }
 
-    /// <summary>Lets go of files and lock without writing anything, as after a failure.</summary>
+    /// <summary>Releases the files and the lock without writing anything, so it is safe after a failure.</summary>
     public void Dispose()
     {
         _log.Dispose();
@@ -227,7 +227,7 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
             _disk.SyncDirectory(directory);
     }
 
-    // The random half keeps the servers of an ensemble from writing their snapshots at the same time.
+    // The limits are randomized so that the members of an ensemble do not write their snapshots at the same time.
     private void DrawLimits()
     {
         _recordLimit = (_options.SnapCount / 2) + _options.Random.Next(_options.SnapCount / 2);

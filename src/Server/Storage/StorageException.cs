@@ -1,6 +1,6 @@
 namespace Coordination.Server.Storage;
 
-/// <summary>Storage cannot do what was asked; the message says which file and what the operator can do.</summary>
+/// <summary>A storage operation failed. The message names the file and what the operator can do.</summary>
 internal class StorageException : Exception
 {
     public StorageException(string message)
@@ -43,25 +43,24 @@ internal class DiskException : StorageException
         Path = path;
     }
 
-    /// <summary>The call, by its usual name.</summary>
+    /// <summary>The name of the call that failed.</summary>
     public string Call { get; }
 
     /// <summary>The file or directory.</summary>
     public string Path { get; }
 
-    /// <summary>The operating system's number; 28 is "no space left" on Linux.</summary>
+    /// <summary>The operating system's error number. On Linux, 28 means "no space left".</summary>
     public int Errno { get; }
 
-    /// <summary>Whether the file is there and may not be used so: by its permissions, a mark on it, or a file system that is only read.</summary>
+    /// <summary>Whether permissions, a file attribute or a read-only file system denied the access.</summary>
     public bool IsDenied => InnerException is UnauthorizedAccessException || DiskErrors.IsDenied(Errno, DiskErrors.Local);
 
-    /// <summary>Whether there was no room: for bytes, for another file, or within what this user may take.</summary>
+    /// <summary>Whether the disk ran out of space or inodes, or a quota was exceeded.</summary>
     public bool IsForLackOfRoom => DiskErrors.IsFull(Errno, DiskErrors.Local);
 }
 
 /// <summary>
-/// A sync failed. The process must stop acknowledging and end: the data that should have become durable may be gone while the next sync
-/// reports success.
+/// An fsync failed. The process must stop acknowledging and exit, because the data may be lost even if the next fsync succeeds.
 /// </summary>
 internal sealed class DiskSyncException : DiskException
 {
@@ -82,7 +81,7 @@ internal sealed class DataRemovedException(string path) : DiskException(
 /// <summary>Another process, or another server in this process, uses the directory.</summary>
 internal sealed class DataDirectoryLockedException(string message) : StorageException(message);
 
-/// <summary>The directory's content cannot be what a server left there: something is missing or does not fit together.</summary>
+/// <summary>The directory is inconsistent: a file is missing, is invalid or contradicts another.</summary>
 internal sealed class DataDirectoryException(string message, string? damage = null) : StorageException(message)
 {
     /// <inheritdoc/>

@@ -3,19 +3,21 @@ namespace Coordination.Server.Storage;
 /// <summary>Where and how the server keeps its data. The defaults are Apache's, except that old files are purged.</summary>
 internal sealed record StorageOptions
 {
-    /// <summary>Snapshots go to its <c>version-2</c>.</summary>
+    /// <summary>The directory whose <c>version-2</c> subdirectory holds the snapshots.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>Logs go to its <c>version-2</c>; null: with the snapshots.</summary>
+    /// <summary>The directory whose <c>version-2</c> subdirectory holds the logs. Null stores them with the snapshots.</summary>
     public string? DataLogDirectory { get; init; }
 
     /// <summary>How far a log file is extended at a time, in KiB (<c>preAllocSize</c>); 0 extends it with each write.</summary>
     public int PreAllocSizeKiB { get; init; } = 65536;
 
-    /// <summary>Transactions between two snapshots, at most (<c>snapCount</c>); at least 2. The actual number is drawn from the upper half.</summary>
+    /// <summary>
+    /// The most transactions between snapshots (<c>snapCount</c>), at least 2. The actual limit is random in the upper half.
+    /// </summary>
     public int SnapCount { get; init; } = 100_000;
 
-    /// <summary>Log bytes between two snapshots in KiB, at most (<c>snapSizeLimitInKb</c>); 0 or less: no such limit.</summary>
+    /// <summary>The most KiB of log between snapshots (<c>snapSizeLimitInKb</c>). Zero or less disables the limit.</summary>
     public long SnapSizeLimitKiB { get; init; } = 4_194_304;
 
     /// <summary>How many snapshots to keep, with the logs they need; 0 keeps everything.</summary>
@@ -24,32 +26,30 @@ internal sealed record StorageOptions
     /// <summary>Keeps more files for a point-in-time restore; null keeps none.</summary>
     public HistoryPolicy? History { get; init; }
 
-    /// <summary>False skips the sync before a transaction is acknowledged: a power loss then loses acknowledged writes.</summary>
+    /// <summary>Whether to fsync before acknowledging a transaction. If false, a power loss can lose acknowledged writes.</summary>
     public bool ForceSync { get; init; } = true;
 
-    /// <summary>The largest log entry and the largest string or buffer of a snapshot that is read, in bytes.</summary>
+    /// <summary>The maximum size in bytes of a log entry, and of a string or buffer read from a snapshot.</summary>
     public int MaxEntryLength { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// A lagging member gets entries from the log files if they take at most this part of the newest snapshot's size
-    /// (<c>snapshotSizeFactor</c>), or are few anyway; below zero it gets a snapshot always.
+    /// A lagging member receives entries from the log files if they are few, or at most this fraction of the newest snapshot's size
+    /// (<c>snapshotSizeFactor</c>). A negative value always sends a snapshot instead.
     /// </summary>
     public double SnapshotSizeFactor { get; init; } = 0.33;
 
-    /// <summary>
-    /// How many bytes of logs are kept, beyond what the snapshots need, for members that may come back and lag; 0 for a server that is alone.
-    /// </summary>
+    /// <summary>The most bytes of logs kept for lagging members, beyond what the snapshots need. Zero on a standalone server.</summary>
     public long MaxLaggingLogBytes { get; init; }
 
-    /// <summary>So many bytes at the end of the history are in memory too, and no lagging member needs files for them.</summary>
+    /// <summary>How many bytes at the end of the history are also in memory, so that a lagging member needs no files for them.</summary>
     public long BytesInMemory { get; init; }
 
-    /// <summary>How many bytes of logs are kept, beyond what is kept anyway, for those who read them at the moment.</summary>
+    /// <summary>The most bytes of otherwise purgeable logs that are kept for active readers.</summary>
     public long MaxPinnedLogBytes { get; init; } = 1L << 30;
 
     /// <summary>
-    /// Whether a member that finds no data begins a new database. If not, it may have lost its disk: it waits for a leader's snapshot, and writes
-    /// none of its own before that, which the next start would take for data.
+    /// Whether a member that finds no data starts a new database. If false, it assumes that it may have lost its disk and waits for a
+    /// leader's snapshot. It writes no snapshot before then, because the next startup would mistake that for valid data.
     /// </summary>
     public bool TrustsEmpty { get; init; } = true;
 
@@ -59,10 +59,10 @@ internal sealed record StorageOptions
     /// <summary>Whether damaged files are set aside, to be replaced by a leader's snapshot, instead of stopping the start.</summary>
     public bool RepairsDamage { get; init; }
 
-    /// <summary>How many sets of files the quarantine folder takes.</summary>
+    /// <summary>The maximum number of file sets in the quarantine folder.</summary>
     public int QuarantineLimit { get; init; } = 3;
 
-    /// <summary>Spreads the snapshots of several servers.</summary>
+    /// <summary>The random source that staggers the snapshots of different servers.</summary>
     public Random Random { get; init; } = new();
 
     /// <summary>The directory of the snapshot files.</summary>
@@ -71,7 +71,7 @@ internal sealed record StorageOptions
     /// <summary>The directory of the log files.</summary>
     public string LogFiles => Path.Combine(DataLogDirectory ?? DataDirectory, DataFileName.FormatDirectory);
 
-    /// <summary>Refuses values that cannot work.</summary>
+    /// <summary>Throws if an option is invalid.</summary>
     public void Validate()
     {
         Require(DataDirectory.Length > 0, "dataDir must be set");

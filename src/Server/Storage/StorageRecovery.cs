@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// What a data directory holds, checked completely before anything is handed out: the newest whole snapshot and the log behind it. Torn
-/// writes are cut off, so that the directory can be opened by Apache and the next start finds nothing to repair.
+/// The content of a data directory, fully checked before use: the newest intact snapshot and the log after it. Torn writes are truncated,
+/// so that Apache can open the directory and the next startup finds nothing to repair.
 /// </summary>
 internal sealed class StorageRecovery
 {
@@ -28,22 +28,22 @@ internal sealed class StorageRecovery
         Records = scan.Records;
     }
 
-    /// <summary>Where the state begins; null in a new directory.</summary>
+    /// <summary>The snapshot from which recovery starts. Null in a new directory.</summary>
     public SnapshotFile? Snapshot { get; private set; }
 
-    /// <summary>Snapshots that cannot be read; never counted when old ones are purged.</summary>
+    /// <summary>The unreadable snapshots. A purge does not count them among the snapshots to keep.</summary>
     public IReadOnlyList<string> Damaged { get; private set; }
 
     /// <summary>The last transaction on disk.</summary>
     public Zxid Last { get; }
 
-    /// <summary>Transactions to replay.</summary>
+    /// <summary>The number of transactions to replay.</summary>
     public long Records { get; private set; }
 
-    /// <summary>What they take in the logs.</summary>
+    /// <summary>The size of those transactions in the logs.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>What was repaired or passed over, in words.</summary>
+    /// <summary>Descriptions of what was repaired or skipped.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
     /// <summary>Opens the snapshot at the beginning of its body.</summary>
@@ -51,10 +51,10 @@ internal sealed class StorageRecovery
         _snapshots.Open(Snapshot ?? throw new InvalidOperationException("A new data directory has no snapshot."));
 
     /// <summary>
-    /// Hands out what the logs still have from before the snapshot: of at most two files, since the log that goes on behind a snapshot mostly
-    /// begins there. Their order is that of the transactions.
+    /// Passes the logged transactions up to the snapshot to the handler, in order. It reads up to two files, because the log that continues
+    /// after a snapshot usually begins at that snapshot.
     /// </summary>
-    /// <exception cref="CorruptLogException">One of them is damaged, which matters to nothing else.</exception>
+    /// <exception cref="CorruptLogException">One of the files is damaged. This does not affect the rest of recovery.</exception>
     public void ReadEarlier(LogEntryHandler handler)
     {
         Zxid last = Snapshot?.Last ?? Zxid.Zero;
@@ -70,7 +70,7 @@ internal sealed class StorageRecovery
         }
     }
 
-    /// <summary>Hands out every transaction behind the snapshot, in order.</summary>
+    /// <summary>Passes every transaction after the snapshot to the handler, in order.</summary>
     public void Replay(LogEntryHandler handler) => _log.Read(Snapshot?.Last ?? Zxid.Zero, handler);
 
     /// <summary>Falls back to an older snapshot, because the content of <see cref="Snapshot"/> cannot be loaded.</summary>
@@ -87,12 +87,12 @@ internal sealed class StorageRecovery
         _notes.AddRange(notes.FindAll(note => !_notes.Contains(note)));
     }
 
-    /// <summary>What a member starts with whose files are unusable: nothing. Do not replay it.</summary>
+    /// <summary>The empty state with which a member starts if its files are unusable. Do not replay it.</summary>
     public static StorageRecovery Nothing(IDisk disk, StorageOptions options, SnapshotStore snapshots, List<string> notes) =>
         new(snapshots, new LogReader(disk, options.LogFiles, options.MaxEntryLength), new SnapshotChoice(null, []), new LogScan(), notes);
 
-    /// <summary>Reads and repairs.</summary>
-    /// <exception cref="StorageException">The directory holds something that cannot be trusted; nothing was changed.</exception>
+    /// <summary>Reads the directory and repairs it.</summary>
+    /// <exception cref="StorageException">The directory's content cannot be trusted. Nothing was changed.</exception>
     public static StorageRecovery Run(IDisk disk, StorageOptions options, SnapshotStore snapshots, List<string> notes)
     {
         StorageRecovery found = Examine(disk, options, snapshots, notes);
@@ -102,8 +102,8 @@ internal sealed class StorageRecovery
         return found;
     }
 
-    /// <summary>Reads and changes nothing: what a start would find.</summary>
-    /// <exception cref="StorageException">The directory holds something that cannot be trusted.</exception>
+    /// <summary>Returns the state that a startup would find, without changing any file.</summary>
+    /// <exception cref="StorageException">The directory's content cannot be trusted.</exception>
     public static StorageRecovery Examine(IDisk disk, StorageOptions options, SnapshotStore snapshots, List<string> notes)
     {
         LogReader log = new(disk, options.LogFiles, options.MaxEntryLength);
@@ -207,15 +207,15 @@ internal sealed class StorageRecovery
     }
 
     /// <summary>
-    /// What an earlier process has left may be in the machine's memory only: it can have been killed between a write and its sync, or between
-    /// a rename or removal and that of the directory, or a sync can have failed. Apache's servers change the log file ahead of the sync of the
-    /// last one, and never sync most snapshots. Whoever starts on all that counts it as durable, and says so to others.
+    /// Makes the recovered files durable, because the server reports them to others as durable. They may exist only in the page cache: the
+    /// previous process may have been killed before it synced a file or directory, or an fsync may have failed. Apache also starts a new
+    /// log before it syncs the previous one, and never syncs most snapshots.
     /// </summary>
     private void Settle(IDisk disk, StorageOptions options)
     {
         if (Snapshot is { } snapshot)
         {
-            // To be read is all that it is there for: it may be somebody else's file, copied here.
+            // Open read-only: the snapshot may have been copied here and belong to another user.
             using IDiskFile file = disk.Open(snapshot.Path, DiskOpenMode.Read);
             file.Sync();
         }
@@ -229,8 +229,8 @@ internal sealed class StorageRecovery
     }
 
     /// <summary>
-    /// Nobody goes on after a failed sync, so what that leaves behind is at the end of the newest log, which is always written again. Older
-    /// ones may have been closed to writing by then, as by whoever copied them here: a sync needs no more than to read them.
+    /// A server stops after a failed fsync, so only the end of the newest log can be affected, and that log is always rewritten. Older logs
+    /// may be read-only, for example after being copied here. They need only an fsync, for which read access is enough.
     /// </summary>
     private void Settle(IDisk disk, string path, long lastRecord, bool isNewest)
     {

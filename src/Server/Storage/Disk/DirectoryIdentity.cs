@@ -3,7 +3,7 @@ namespace Coordination.Server.Storage;
 /// <summary>Finds out whether two paths lead to one directory, through symbolic links or bind mounts.</summary>
 internal static class DirectoryIdentity
 {
-    /// <summary>Linux gives up on a path after this many links.</summary>
+    /// <summary>The number of symbolic links that Linux follows in one path.</summary>
     private const int MaxLinks = 40;
 
     /// <summary>Compares two paths. A directory that does not exist yet is identified by its parent and its name.</summary>

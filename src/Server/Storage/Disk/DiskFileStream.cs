@@ -1,6 +1,6 @@
 namespace Coordination.Server.Storage;
 
-/// <summary>A file of an <see cref="IDisk"/> as a stream to read from front to back, for the decompressor.</summary>
+/// <summary>Adapts a file of an <see cref="IDisk"/> to a sequential, read-only stream for decompression.</summary>
 internal sealed class DiskFileStream(IDiskFile file) : Stream
 {
     public override bool CanRead => true;

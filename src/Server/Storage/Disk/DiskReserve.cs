@@ -1,67 +1,69 @@
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Watches how much room the disk has, and says when no more writes should be taken: early enough that sessions can still be opened,
-/// closed and expired, because a write that really finds the disk full is the end of the process. Room comes back only with a margin, so
-/// that a disk at the mark does not switch to and fro. Used by one thread at a time.
+/// Monitors free disk space and decides when to reject client writes. A write to a full disk is fatal, so rejection starts while there is
+/// still space to open, close and expire sessions. Writes resume only above a margin, so that a disk near the threshold does not switch
+/// back and forth. Not thread-safe.
 /// </summary>
 /// <param name="disk">The disk.</param>
-/// <param name="options">Which directories are written to.</param>
-/// <param name="bytes">The mark; null for a twentieth of the file system, at most 1 GiB; 0 never stops writes.</param>
+/// <param name="options">The directories to monitor.</param>
+/// <param name="bytes">The size of the reserve. Null means 5% of the file system, at most 1 GiB. With 0, writes are never rejected.</param>
 internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? bytes)
 {
     private const long LargestByDefault = 1L << 30;
     private const int ShareByDefault = 20;
     private const int LargestShare = 16 << 20;
 
-    /// <summary>Free bytes that the reserve must be exceeded by, as a part of it, before writes are taken again.</summary>
+    /// <summary>Writes resume when free space exceeds the reserve by the reserve divided by this value.</summary>
     private const int MarginPart = 4;
 
-    /// <summary>Writes are refused too where fewer files than this can be created: every start begins a log, and so does every snapshot.</summary>
+    /// <summary>Writes are also rejected below this many free inodes, because every start and snapshot begins a new log.</summary>
     private const int FewestFiles = 16;
 
-    /// <summary>Less room than this is not worth a snapshot.</summary>
+    /// <summary>The minimum number of bytes that a snapshot must free to be worth writing.</summary>
     private const long LeastGain = 1 << 20;
 
-    /// <summary>Nor is less than the mark divided by this: who writes much would write a snapshot at every look.</summary>
+    /// <summary>A snapshot must also free the reserve divided by this value, or a busy server would write one at every check.</summary>
     private const int GainPart = 16;
 
-    // That of the snapshots is the first, that of the log the last.
+    // The snapshot directory is first and the log directory is last.
     private readonly string[] _directories = [.. new[] { options.SnapshotFiles, options.LogFiles }.Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Whether writes should be refused.</summary>
+    /// <summary>Whether client writes must be rejected.</summary>
     public bool IsReached { get; private set; }
 
-    /// <summary>Whether writes would not be taken again if they were refused, as they may soon be: what can be deleted has to go.</summary>
+    /// <summary>
+    /// Whether free space is below the level at which writes resume. If so, all files that are not needed must be deleted.
+    /// </summary>
     public bool IsShort { get; private set; }
 
-    /// <summary>Whether new sessions can be afforded: the last quarter is for the end of those that are there.</summary>
+    /// <summary>Whether new sessions are allowed. The last quarter of the reserve is kept for closing existing sessions.</summary>
     public bool HasRoomForSessions { get; private set; } = true;
 
-    /// <summary>Whether it is files that are missing, rather than bytes.</summary>
+    /// <summary>Whether too few inodes are free.</summary>
     public bool LacksFiles => FreeFiles < FewestFiles;
 
-    /// <summary>Files that could be created at the last look, where they are fewest.</summary>
+    /// <summary>The lowest number of free inodes among the directories, at the last check.</summary>
     public long FreeFiles { get; private set; } = long.MaxValue;
 
-    /// <summary>Free bytes at the last look, where there is least above the mark.</summary>
+    /// <summary>The free bytes at the last check, in the directory with the least space above its reserve.</summary>
     public long Free { get; private set; }
 
-    /// <summary>Below this many free bytes writes are refused.</summary>
+    /// <summary>The size of the reserve: writes are rejected below this many free bytes.</summary>
     public long Mark { get; private set; }
 
-    /// <summary>Free bytes above the mark at the last look; not below zero.</summary>
+    /// <summary>The free bytes above the reserve at the last check. Never negative.</summary>
     public long Room => Math.Max(0, Free - Mark);
 
     /// <summary>
-    /// How much of the reserve may be used for clients' writes while members of an ensemble that have room are away: less than comes back before
-    /// writes are taken again.
+    /// How much of the reserve client writes may use while the ensemble members that have free space are down. It does not exceed the
+    /// margin that must be free before writes resume.
     /// </summary>
     public int ShareForWrites => Mark == 0 ? LargestShare : (int)Math.Min(Mark / MarginPart, LargestShare);
 
-    /// <summary>Looks at the disk.</summary>
+    /// <summary>Measures the free space and updates the properties.</summary>
     /// <returns>Whether <see cref="IsReached"/> has changed.</returns>
-    /// <exception cref="DiskException">The disk does not say.</exception>
+    /// <exception cref="DiskException">The free space cannot be read.</exception>
     public bool Check()
     {
         long tightest = long.MaxValue;
@@ -72,7 +74,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
             long mark = MarkOf(space);
             files = Math.Min(files, space.FreeFiles);
 
-            // What remains is said of the log's directory: sessions need no other.
+            // The log directory comes last and decides this value, because sessions write only to the log.
             HasRoomForSessions = mark == 0 || (space.Free >= mark / MarginPart && space.FreeFiles >= FewestFiles / MarginPart);
             if (space.Free - mark >= tightest)
                 continue;
@@ -87,13 +89,11 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
         return wasReached != IsReached;
     }
 
-    /// <summary>Looks whether there is room for a snapshot.</summary>
-    /// <param name="length">Its bytes.</param>
-    /// <param name="makesRoom">
-    /// Whether older files go for it: then it may take of the reserve too, all but the last quarter. But only where writes are refused already: those
-    /// that are taken may not end because of it.
-    /// </param>
-    /// <exception cref="DiskException">The disk does not say.</exception>
+    /// <summary>Checks whether a snapshot fits on the disk.</summary>
+    /// <param name="length">The size of the snapshot in bytes.</param>
+    /// <param name="makesRoom">Whether the snapshot lets older files be deleted. If writes are already rejected, it may then use all but
+    /// the last quarter of the reserve. Otherwise it may not use the reserve, because that would cause writes to be rejected.</param>
+    /// <exception cref="DiskException">The free space cannot be read.</exception>
     public bool HasRoomForSnapshot(long length, bool makesRoom)
     {
         DiskSpace space = disk.Space(_directories[0]);
@@ -101,20 +101,18 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
         if (mark == 0)
             return true;
 
-        // The next log begins with it, maybe on another disk.
+        // A snapshot also starts a new log, which may be on another disk.
         return space.Free - length >= (makesRoom && IsReached ? mark / MarginPart : mark)
             && Array.TrueForAll(_directories, directory => disk.Space(directory).FreeFiles >= FewestFiles / MarginPart);
     }
 
-    /// <summary>
-    /// Whether a snapshot is worth the room that it makes: at least as much as it takes itself, or what is missing until writes are taken again.
-    /// </summary>
-    /// <param name="length">Its bytes.</param>
-    /// <param name="gain">Bytes that there will be more when it is written, and what it replaces is gone.</param>
+    /// <summary>Whether a snapshot frees enough space to be worth writing: at least its own size, or enough for writes to resume.</summary>
+    /// <param name="length">The size of the snapshot in bytes.</param>
+    /// <param name="gain">The net number of bytes freed once the snapshot is written and the files that it replaces are deleted.</param>
     public bool IsWorthSnapshot(long length, long gain) =>
         gain >= Mark / GainPart && (gain >= Math.Max(length, LeastGain) || (IsReached && !IsEnough(Free) && IsEnough(Free + gain)));
 
-    /// <summary>Whether with so many free bytes writes are taken again.</summary>
+    /// <summary>Whether this many free bytes are enough for writes to resume.</summary>
     private bool IsEnough(long free) => free - Mark >= Mark / MarginPart;
 
     private long MarkOf(DiskSpace space) => bytes ?? Math.Min(space.Total / ShareByDefault, LargestByDefault);

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Files that were deleted while they were open here. Their room is given back in small steps: for a large file at once the file system is
-/// busy for tens of milliseconds, and every sync of the log waits that long.
+/// Deletes files while keeping them open, and then frees their space in small steps. Freeing a large file at once occupies the file system
+/// for tens of milliseconds, which delays every fsync of the log.
 /// </summary>
 internal sealed class GradualRelease : IDisposable
 {
@@ -15,22 +15,22 @@ internal sealed class GradualRelease : IDisposable
 
     private readonly List<IDiskFile> _files = [];
 
-    /// <summary>Deletes a file. Its room is given back by <see cref="Run"/>, or at the latest by disposal.</summary>
-    /// <exception cref="DiskException">It is still there.</exception>
+    /// <summary>Deletes a file. Its space is freed by <see cref="Run"/>, or at the latest on disposal.</summary>
+    /// <exception cref="DiskException">The file was not deleted.</exception>
     public void Delete(IDisk disk, string path)
     {
         Hold(disk, path);
         disk.Delete(path);
     }
 
-    /// <summary>Gives the room back. Only when the removals are durable: a crash may not leave a name with half a file.</summary>
-    /// <param name="pause">Waits so long, or not at all where somebody wants it over.</param>
-    /// <exception cref="DiskException">The rest is given back at once, by disposal.</exception>
+    /// <summary>Frees the space. The deletions must be durable first, or a crash could bring back a truncated file.</summary>
+    /// <param name="pause">Waits for the given time. It may return immediately if the caller needs to finish.</param>
+    /// <exception cref="DiskException">A call failed. Disposal frees the remaining space at once.</exception>
     public void Run(Action<TimeSpan> pause)
     {
         foreach (IDiskFile file in _files)
         {
-            // A backup may have linked to the file, or be reading it: it then keeps what it has.
+            // Do not truncate a file that a backup may have hard-linked or may be reading.
             if (!file.IsOnlyHere)
                 continue;
             for (long length = file.Length; length > 0;)
@@ -61,7 +61,7 @@ internal sealed class GradualRelease : IDisposable
         }
         catch (StorageException e) when (e is not DiskSyncException)
         {
-            // Then it goes as a whole.
+            // Without an open handle, the deletion frees the whole file at once.
         }
     }
 }

@@ -132,7 +132,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         }
     }
 
-    // An interrupted sync has not reported an error yet, so asking again is not the retry that loses data.
+    // An interrupted fsync has not reported an error yet, so retrying it cannot hide lost data.
     public void SyncData()
     {
         while (Posix.SyncData(Descriptor) != 0)
@@ -175,7 +175,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         if (descriptor < 0)
             return;
 
-        // A process that is being started holds a copy of every descriptor for a moment, and the lock would last as long.
+        // Unlock explicitly: a starting child process briefly holds a copy of every descriptor, which would keep the lock alive.
         if (_isLocked)
             _ = Posix.Lock(descriptor, Posix.Unlock);
         _ = Posix.Close(descriptor);

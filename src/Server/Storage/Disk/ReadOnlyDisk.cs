@@ -1,6 +1,6 @@
 namespace Coordination.Server.Storage;
 
-/// <summary>A disk that cannot be changed: whoever only looks is handed this one, so that no mistake of his can touch the data.</summary>
+/// <summary>A disk that rejects changes. Code that only inspects data uses it, so that a bug there cannot damage the data.</summary>
 internal sealed class ReadOnlyDisk(IDisk disk) : IDisk
 {
     public IDiskFile Open(string path, DiskOpenMode mode) => mode == DiskOpenMode.Read ? disk.Open(path, mode) : throw Refusal(path);

@@ -3,23 +3,23 @@ using System.Numerics;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Recognises a record that was whole once and had one byte changed since. Zeros in a record may be a lost sector or just its data; when
-/// one changed byte explains the wrong checksum, they are data, the record was acknowledged, and it must not be taken for a torn write.
-/// Not so if that byte stands in a sector that reads as zeros, because a lost sector may have held just that one.
+/// Detects a record that was written completely and later had one byte changed. Zeros in a record may be a lost sector or ordinary data. If
+/// one changed byte explains the wrong checksum, the zeros are data and the record was acknowledged, so it must not be treated as a torn
+/// write. The exception is a byte in a sector that reads as zeros: it may have been the only nonzero byte of a lost sector.
 /// </summary>
 internal static class AlteredRecord
 {
     private const int Modulus = 65521;
 
-    // Above this, only one changed bit counts. In a long entry some place nearly always fits the two sums, and a lost sector of random bytes
-    // changes the first by about its modulus, so by little: one in ten would look like a changed byte, few in a thousand look like a changed bit.
+    // Above this length, only one changed bit counts. In a long entry some position nearly always fits both sums, and a lost sector of
+    // random bytes barely changes the first (mod 65521). One in ten would pass for a changed byte, but few in a thousand for a bit.
     private const int LongEntry = 4096;
 
-    /// <summary>Whether the record at <paramref name="start"/> is whole but for one byte of its checksum, length or entry.</summary>
+    /// <summary>Whether the record at <paramref name="start"/> is intact except for one byte of its checksum, length or entry.</summary>
     /// <param name="file">The log.</param>
-    /// <param name="start">Where the record begins.</param>
-    /// <param name="end">Where it ends at the latest: the next record, or the end of what was written.</param>
-    /// <param name="maxEntryLength">The reader's bound.</param>
+    /// <param name="start">The offset of the record.</param>
+    /// <param name="end">The latest offset at which the record can end: the next record, or the end of the data.</param>
+    /// <param name="maxEntryLength">The maximum length of an entry.</param>
     public static bool IsAt(IDiskFile file, long start, long end, int maxEntryLength)
     {
         Span<byte> prefix = stackalloc byte[LogRecord.PrefixLength];
@@ -44,7 +44,7 @@ internal static class AlteredRecord
         return HasOtherChecksum(file, start, checksum ^ found) || IsOneByteOf(file, start, entry, (uint)checksum, found);
     }
 
-    /// <summary>The entry, if the byte behind it is the end marker.</summary>
+    /// <summary>Reads the entry. Returns null unless the end marker follows it.</summary>
     private static byte[]? ReadEntry(IDiskFile file, long start, int length)
     {
         byte[] entry = new byte[length + 1];
@@ -71,8 +71,8 @@ internal static class AlteredRecord
     }
 
     /// <summary>
-    /// A byte changed by d, k bytes before the end, changes Adler's first sum by d and its second by k times d; so d and k can be computed
-    /// from the two checksums, and must then be possible ones.
+    /// Changing a byte by d, k bytes before the end, changes Adler-32's first sum by d and its second by k times d. This method computes d
+    /// and k from the two checksums and checks that they are possible.
     /// </summary>
     private static bool IsOneByteOf(IDiskFile file, long start, byte[] entry, uint expected, uint found)
     {
@@ -99,7 +99,7 @@ internal static class AlteredRecord
 
     private static int Difference(uint left, uint right) => (int)((left + Modulus - right) % Modulus);
 
-    // Fermat: the modulus is prime.
+    // Computes the modular inverse by Fermat's little theorem, which applies because the modulus is prime.
     private static long Inverse(long value)
     {
         long result = 1;

@@ -3,27 +3,27 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Goes through some log files entry by entry, while the last of them may be growing. It never looks beyond a transaction that is durable.
-/// Damage ends a file, as a tear does: what is missing then shows in the order of the entries, which is the caller's to check.
+/// Iterates over the entries of several log files, the last of which may be growing. It never reads past a durable transaction. Damage ends
+/// a file just as a torn write does, so the caller must check the zxids for gaps.
 /// </summary>
 /// <param name="disk">The disk.</param>
 /// <param name="files">The files, in order.</param>
-/// <param name="upTo">Where to end; it is durable, or in no file.</param>
-/// <param name="maxEntryLength">The bound of an entry.</param>
+/// <param name="upTo">The last transaction to return. It must be durable, or absent from the files.</param>
+/// <param name="maxEntryLength">The maximum length of an entry.</param>
 internal sealed class LogCursor(IDisk disk, IReadOnlyList<(Zxid First, string Path)> files, Zxid upTo, int maxEntryLength) : IDisposable
 {
     private LogSegmentReader? _reader;
     private int _next;
 
-    /// <summary>The transaction it is at.</summary>
+    /// <summary>The zxid of the current entry.</summary>
     public Zxid Zxid { get; private set; }
 
-    /// <summary>The entry it is at; valid until the next move.</summary>
+    /// <summary>The current entry. Valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Entry => _reader is null ? [] : _reader.Entry;
 
-    /// <summary>Goes to the next entry.</summary>
-    /// <returns>Whether there is one that is not beyond the end.</returns>
-    /// <exception cref="CorruptLogException">A file is no log.</exception>
+    /// <summary>Advances to the next entry.</summary>
+    /// <returns>Whether another entry exists in the range.</returns>
+    /// <exception cref="CorruptLogException">A file is not a log.</exception>
     /// <exception cref="DiskException">A file is gone, or cannot be read.</exception>
     public bool MoveNext()
     {
@@ -42,7 +42,7 @@ internal sealed class LogCursor(IDisk disk, IReadOnlyList<(Zxid First, string Pa
                 if (_reader.Zxid > upTo)
                     return false;
 
-                // Logged twice by one of Apache's servers, see LogReader.
+                // Skip a transaction that an Apache server logged twice. See LogReader.
                 if (_reader.Zxid <= Zxid)
                     continue;
                 Zxid = _reader.Zxid;

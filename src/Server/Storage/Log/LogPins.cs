@@ -2,20 +2,20 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>Keeps the entries behind a transaction from being purged, until it is disposed or the room for such is used up.</summary>
+/// <summary>Protects the entries after a transaction from purges, until it is disposed or the budget for pins is exceeded.</summary>
 internal sealed class LogPin(LogPins pins, Zxid after) : IDisposable
 {
     private long _after = after.Value;
     private volatile bool _isBroken;
 
-    /// <summary>The entries behind this one are kept. It only moves forward.</summary>
+    /// <summary>The entries after this transaction are kept. The value only increases.</summary>
     public Zxid After
     {
         get => new(Volatile.Read(ref _after));
         set => Volatile.Write(ref _after, value.Value);
     }
 
-    /// <summary>Whether the entries may be gone: whoever needed them needs a snapshot instead.</summary>
+    /// <summary>Whether the entries may have been deleted. The member that needs them must then receive a snapshot.</summary>
     public bool IsBroken => _isBroken;
 
     /// <inheritdoc/>
@@ -25,15 +25,15 @@ internal sealed class LogPin(LogPins pins, Zxid after) : IDisposable
 }
 
 /// <summary>
-/// The pins of a log, for readers of its files. What they keep beyond what is kept anyway may not exceed a budget: then the ones that
-/// lag most give way. May be used by any thread.
+/// Tracks the pins that readers hold on the log files. If the additional files that they keep exceed a budget, the pins that lag most are
+/// broken. Thread-safe.
 /// </summary>
 internal sealed class LogPins(long budget)
 {
     private readonly Lock _gate = new();
     private readonly List<LogPin> _pins = [];
 
-    /// <summary>Keeps the entries behind a transaction.</summary>
+    /// <summary>Pins the entries after a transaction.</summary>
     public LogPin Add(Zxid after)
     {
         LogPin pin = new(this, after);
@@ -42,7 +42,7 @@ internal sealed class LogPins(long budget)
         return pin;
     }
 
-    /// <summary>The history has changed: nobody may go on with what was read of it.</summary>
+    /// <summary>Breaks all pins. Call it when the history has changed, so that no reader continues with the old history.</summary>
     public void BreakAll()
     {
         lock (_gate)
@@ -52,10 +52,10 @@ internal sealed class LogPins(long budget)
         }
     }
 
-    /// <summary>Decides which of the logs that could go are kept, and breaks the pins that are not honoured.</summary>
+    /// <summary>Decides which purgeable logs stay for the pins, and breaks the pins that exceed the budget.</summary>
     /// <param name="logs">All logs, oldest first, with their lengths.</param>
-    /// <param name="firstKept">The first of them that stays in any case.</param>
-    /// <returns>The first that stays.</returns>
+    /// <param name="firstKept">The index of the first log that stays regardless of pins.</param>
+    /// <returns>The index of the first log to keep.</returns>
     public int Keep(IReadOnlyList<(Zxid First, long Length)> logs, int firstKept)
     {
         lock (_gate)

@@ -5,19 +5,19 @@ namespace Coordination.Server.Storage;
 /// <summary>Receives one entry of the log; the bytes are valid during the call only.</summary>
 internal delegate void LogEntryHandler(Zxid zxid, ReadOnlySpan<byte> entry);
 
-/// <summary>Receives one record of a file: where it begins, and its entry, valid during the call only.</summary>
+/// <summary>Receives the offset and the entry of one record. The entry is valid only during the call.</summary>
 internal delegate void LogRecordHandler(long offset, ReadOnlySpan<byte> entry);
 
-/// <summary>What one file holds.</summary>
-/// <param name="Records">Transactions in it.</param>
-/// <param name="First">The first.</param>
-/// <param name="Last">The last.</param>
-/// <param name="Tail">How it ends.</param>
-/// <param name="IsEmpty">Its creation was interrupted: a start removes it.</param>
-/// <param name="ChangedMarkers">How many records are whole but for their end marker.</param>
+/// <summary>The result of scanning one log file.</summary>
+/// <param name="Records">The number of transactions.</param>
+/// <param name="First">The first transaction.</param>
+/// <param name="Last">The last transaction.</param>
+/// <param name="Tail">How the file ends.</param>
+/// <param name="IsEmpty">Whether the file's creation was interrupted. Recovery removes such a file.</param>
+/// <param name="ChangedMarkers">The number of records that are intact except for their end marker.</param>
 internal readonly record struct LogFileScan(long Records, Zxid First, Zxid Last, LogTailVerdict Tail, bool IsEmpty, int ChangedMarkers = 0);
 
-/// <summary>What a scan found.</summary>
+/// <summary>The result of scanning the log files.</summary>
 internal sealed class LogScan
 {
     private readonly List<Zxid> _endsOfEpochs = [];
@@ -25,25 +25,25 @@ internal sealed class LogScan
     /// <summary>The last record, or the zxid the scan began at.</summary>
     public Zxid Last { get; set; }
 
-    /// <summary>Records behind the zxid the scan began at.</summary>
+    /// <summary>The number of records after the zxid at which the scan began.</summary>
     public long Records { get; private set; }
 
-    /// <summary>Records that were passed over, because their transactions had been there before.</summary>
+    /// <summary>The number of records skipped as duplicates.</summary>
     public long Repeats { get; set; }
 
-    /// <summary>Files that have records, and where the last whole one of each begins.</summary>
+    /// <summary>The files that have records, each with the offset of its last intact record.</summary>
     public List<(string Path, long LastRecord)> Files { get; } = [];
 
-    /// <summary>Files that end in a torn write, and where the good part ends.</summary>
+    /// <summary>The files that end in a torn write, each with the offset at which its valid data ends.</summary>
     public List<(string Path, LogTailVerdict Verdict)> Torn { get; } = [];
 
-    /// <summary>End markers that have become other bytes, and where they stand.</summary>
+    /// <summary>The positions of damaged end markers.</summary>
     public List<(string Path, long Offset)> ChangedMarkers { get; } = [];
 
-    /// <summary>Files that were created and never got a record.</summary>
+    /// <summary>The files that were created but never received a record.</summary>
     public List<string> Empty { get; } = [];
 
-    /// <summary>The next transaction was found.</summary>
+    /// <summary>Records the next transaction.</summary>
     public void Advance(Zxid next)
     {
         if (next.Epoch != Last.Epoch)
@@ -52,7 +52,7 @@ internal sealed class LogScan
         Records++;
     }
 
-    /// <summary>Whether the history so far has a transaction. Inside an epoch it has no gaps, so the ends of epochs tell.</summary>
+    /// <summary>Whether the history so far contains a transaction. An epoch has no gaps, so its last zxid is enough to decide.</summary>
     public bool Has(Zxid zxid)
     {
         if (zxid > Last || zxid.Epoch == Last.Epoch)
@@ -69,9 +69,9 @@ internal sealed class LogScan
 }
 
 /// <summary>
-/// Reads the log files of a directory as one sequence. It accepts whatever Apache's reader accepts, and refuses where Apache would silently
-/// hide acknowledged transactions: behind a missing end marker in the middle, and across a gap. Each transaction is handed out once, though a
-/// follower of Apache's that loses its leader while it catches up may log it twice (ZOOKEEPER-4712).
+/// Reads the log files of a directory as one sequence. It accepts what Apache's reader accepts, except where Apache would silently drop
+/// acknowledged transactions: after a missing end marker in the middle of a log, and across a gap. Each transaction is returned once,
+/// although an Apache follower that loses its leader while catching up may log it twice (ZOOKEEPER-4712).
 /// </summary>
 internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength)
 {
@@ -89,7 +89,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
         return files;
     }
 
-    /// <summary>The log files in order, from the one on that the transaction behind <paramref name="after"/> may be in.</summary>
+    /// <summary>The log files in order, starting with the one that may contain the transaction after <paramref name="after"/>.</summary>
     public List<(Zxid First, string Path)> FilesBehind(Zxid after)
     {
         List<(Zxid First, string Path)> files = Files();
@@ -104,12 +104,10 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
         return reader.Read() == LogReadStatus.Record ? LogRecord.TimeOf(reader.Entry) : null;
     }
 
-    /// <summary>Goes through files entry by entry, also while the log grows.</summary>
+    /// <summary>Opens a cursor over the entries of the files. The log may grow while the cursor is open.</summary>
     public LogCursor OpenCursor(List<(Zxid First, string Path)> files, Zxid upTo) => new(disk, files, upTo, maxEntryLength);
 
-    /// <summary>Reads one file by itself, from its first record to its end.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="handler">Takes each record with the place where it begins.</param>
+    /// <summary>Reads a single file from its first record to its end, and passes each record to the handler.</summary>
     /// <exception cref="CorruptLogException">Damage that no interrupted write explains.</exception>
     public LogFileScan ReadFile(string path, LogRecordHandler? handler = null)
     {
@@ -129,7 +127,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
         return new LogFileScan(scan.Records, first, scan.Last, tail, IsEmpty: false, scan.ChangedMarkers.Count);
     }
 
-    /// <summary>Reads every record behind <paramref name="after"/>, checking frames and order.</summary>
+    /// <summary>Reads every record after <paramref name="after"/>, and checks its framing and order.</summary>
     /// <exception cref="CorruptLogException">Damage that no interrupted write explains.</exception>
     public LogScan Read(Zxid after, LogEntryHandler? handler)
     {
@@ -147,8 +145,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// With a name: every log begins with the transaction it is named after, and by the names is chosen what is read. One under another's
-    /// name would be passed over, and the next log could take its place.
+    /// If <c>named</c> is set, the file must begin with that transaction. Logs are selected by name, so a misnamed log could be skipped and
+    /// the next log read in its place.
     /// </summary>
     private void ReadFile(LogSegmentReader reader, string path, Zxid after, LogScan scan, LogEntryHandler? handler, Zxid? named = null)
     {
@@ -189,7 +187,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
             scan.Torn.Add((path, verdict));
     }
 
-    /// <summary>A record whose checksum is right and whose content means nothing: nobody can say what was acknowledged with it.</summary>
+    /// <summary>Calls the handler. An undecodable entry with a valid checksum is damage, because its transaction is unknown.</summary>
     private static void HandOver(LogEntryHandler handler, LogSegmentReader reader, string path)
     {
         try
@@ -213,8 +211,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// Says what is wrong and how to keep all that precedes it. A log without a record of its own has to go: a later start would take it for
-    /// the one that holds what its name says, and pass over the log that does.
+    /// Creates the exception that describes the damage and how to keep the data before it. A log without a valid record must be removed: a
+    /// later startup would trust its name and skip the log that really contains that transaction.
     /// </summary>
     private static CorruptLogException Damaged(string path, long offset, string reason)
     {

@@ -4,15 +4,15 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// How a transaction is framed in a log file: Adler-32 of the entry as a 64-bit number, length, entry, and the byte 'B'. The checksum
-/// covers the entry only; the marker behind it tells a finished write from an unfinished one.
+/// The framing of a transaction in a log file: the entry's Adler-32 as a 64-bit number, the length, the entry, and the byte 'B'. The
+/// checksum covers only the entry. The end marker distinguishes a finished write from an unfinished one.
 /// </summary>
 internal static class LogRecord
 {
-    /// <summary>Bytes before the entry.</summary>
+    /// <summary>The number of bytes before the entry.</summary>
     public const int PrefixLength = 12;
 
-    /// <summary>Bytes around the entry.</summary>
+    /// <summary>The number of bytes that the framing adds to an entry.</summary>
     public const int Overhead = PrefixLength + 1;
 
     /// <summary>The smallest entry: a transaction header (clientId, cxid, zxid, time, type).</summary>
@@ -24,7 +24,7 @@ internal static class LogRecord
     private const int ZxidOffset = 12;
     private const int TimeOffset = 20;
 
-    /// <summary>The transaction an entry is about.</summary>
+    /// <summary>Reads the zxid of an entry.</summary>
     public static Zxid ZxidOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadInt64BigEndian(entry[ZxidOffset..]));
 
     /// <summary>The leader's Unix time in an entry, in milliseconds.</summary>
@@ -34,11 +34,11 @@ internal static class LogRecord
     public static (long Checksum, int Length) ReadPrefix(ReadOnlySpan<byte> prefix) =>
         (BinaryPrimitives.ReadInt64BigEndian(prefix), BinaryPrimitives.ReadInt32BigEndian(prefix[8..]));
 
-    /// <summary>Whether an entry is what its checksum says.</summary>
+    /// <summary>Whether an entry matches its checksum.</summary>
     public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.Compute(entry);
 
-    /// <summary>Writes a whole record.</summary>
-    /// <returns>Its length.</returns>
+    /// <summary>Writes a complete record.</summary>
+    /// <returns>The length of the record.</returns>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> entry)
     {
         BinaryPrimitives.WriteInt64BigEndian(destination, Adler32.Compute(entry));

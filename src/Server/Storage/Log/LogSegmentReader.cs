@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>What the next bytes of a log file are.</summary>
+/// <summary>The result of reading the next record of a log file.</summary>
 internal enum LogReadStatus
 {
     /// <summary>A record with a matching checksum and its end marker.</summary>
@@ -18,19 +18,19 @@ internal enum LogReadStatus
     /// <summary>The file ends inside the record.</summary>
     Short,
 
-    /// <summary>All bytes are there, but the last one is not the end marker.</summary>
+    /// <summary>The record has its full length, but its last byte is not the end marker.</summary>
     NoEndMarker,
 
-    /// <summary>All bytes and the end marker are there, but the checksum differs.</summary>
+    /// <summary>The record has its full length and its end marker, but the checksum does not match.</summary>
     BadChecksum,
 
-    /// <summary>A length that no record has.</summary>
+    /// <summary>The length is outside the valid range.</summary>
     BadLength,
 }
 
 /// <summary>
-/// Reads one log file record by record. It reports what it finds and judges nothing: whether a bad record is a torn tail or damage is
-/// for <see cref="LogTail"/>.
+/// Reads one log file record by record. It only reports what it finds: <see cref="LogTail"/> decides whether a bad record is a torn write
+/// or damage.
 /// </summary>
 internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDisposable
 {
@@ -42,21 +42,20 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
     private int _entryStart;
     private int _entryLength;
 
-    /// <summary>The file.</summary>
     public IDiskFile File => file;
 
-    /// <summary>Where the record last read, good or bad, begins.</summary>
+    /// <summary>The offset of the last record read, whether valid or not.</summary>
     public long Offset { get; private set; } = FileHeader.Length;
 
-    /// <summary>Where the record after it begins; after a bad one, where it would begin by its length.</summary>
+    /// <summary>The offset of the next record. After a bad record, it is derived from that record's length.</summary>
     public long NextOffset { get; private set; } = FileHeader.Length;
 
-    /// <summary>Whether the entry of the record last read is what its checksum says, even if the end marker is missing.</summary>
+    /// <summary>Whether the last entry read matches its checksum, even if the end marker is missing.</summary>
     public bool ChecksumMatches { get; private set; }
 
     /// <summary>
-    /// Whether the record last read is whole but for its end marker, which has become another byte. No write leaves that: behind an entry stand
-    /// the marker or zeros. So it is a record, and a start writes the marker again, because Apache's reader ends there.
+    /// Whether the last record read is intact except for a damaged end marker. An interrupted write leaves either the marker or zeros, so
+    /// the record counts as valid. Recovery rewrites the marker, because Apache's reader would stop there.
     /// </summary>
     public bool HasChangedMarker { get; private set; }
 

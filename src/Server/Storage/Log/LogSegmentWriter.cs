@@ -3,21 +3,20 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// One log file being written. It is born as <c>tmp-log.N</c> and gets its name only when header and first records are durable: Apache
-/// refuses to start on a log file with less than a header, so no crash may ever expose one.
+/// Writes one log file. The file is created as <c>tmp-log.N</c> and renamed once its header and first records are durable. Apache refuses
+/// to start if a log is shorter than its header, so a crash must never leave one.
 /// </summary>
 internal sealed class LogSegmentWriter : IDisposable
 {
-    // Apache grows a file when less than this is left, so that no write is the one that changes the file's size.
+    // Like Apache, extend the file when fewer bytes than this remain, so that an append never changes the file's size.
     private const int GrowAhead = 4096;
 
-    // A hole is cheap to make and dear to fill: each write into it has the file system allocate and journal blocks before the sync can
-    // end. Zeros written ahead, few at first so that a small log stays small, make that happen once for many syncs.
+    // Each write into a hole makes the file system allocate and journal blocks before the fsync can finish. Writing zeros ahead pays that
+    // cost once for many fsyncs. The first run of zeros is short, so that a small log stays small.
     private const int FirstZeros = 64 << 10;
     private const int MostZeros = 512 << 10;
 
-    // For a batch as large as this the zeros would serve one more at most, and the sync that brings them to the disk costs more than
-    // they save.
+    // After a batch this large, the zeros would cover at most one more batch, and syncing them would cost more than it saves.
     private const int LargeWrite = MostZeros / 2;
 
     private static readonly byte[] Zeros = new byte[FirstZeros];
@@ -47,7 +46,7 @@ internal sealed class LogSegmentWriter : IDisposable
         Append(header);
     }
 
-    /// <summary>Bytes written, header included, padding not.</summary>
+    /// <summary>The number of bytes written, including the header and excluding padding.</summary>
     public long Position { get; private set; }
 
     /// <summary>Bytes written and not synced.</summary>
@@ -70,8 +69,8 @@ internal sealed class LogSegmentWriter : IDisposable
         Unsynced += bytes.Length;
     }
 
-    /// <summary>Makes everything written durable, and at the first time the file's name too.</summary>
-    /// <param name="force">False skips the sync, but never the first one.</param>
+    /// <summary>Makes all written data durable. The first call also gives the file its final name, durably.</summary>
+    /// <param name="force">False skips the fsync, except on the first call.</param>
     /// <exception cref="DiskException">Fatal: the fsync failed, or the file no longer has its name.</exception>
     public void Sync(bool force)
     {
@@ -83,7 +82,7 @@ internal sealed class LogSegmentWriter : IDisposable
         Unsynced = 0;
     }
 
-    /// <summary>Cuts the padding off; nothing will be written any more.</summary>
+    /// <summary>Removes the padding. Call it after the last write.</summary>
     public void Finish()
     {
         if (_allocated > Position)

@@ -7,47 +7,47 @@ namespace Coordination.Server.Storage;
 /// <summary>How a log file ends.</summary>
 internal enum LogTailKind
 {
-    /// <summary>At its end, or in padding.</summary>
+    /// <summary>The file ends after a record or in padding.</summary>
     Clean,
 
-    /// <summary>In what an interrupted write leaves behind; nothing acknowledged can be there.</summary>
+    /// <summary>The file ends in an interrupted write, which cannot contain an acknowledged transaction.</summary>
     Torn,
 
-    /// <summary>In something no interrupted write explains.</summary>
+    /// <summary>The file has damage that no interrupted write explains.</summary>
     Damaged,
 }
 
-/// <summary>The verdict about the end of a log file.</summary>
-/// <param name="Kind">How it ends.</param>
-/// <param name="Offset">Behind the last good record.</param>
-/// <param name="Reason">In words.</param>
+/// <summary>The classification of the end of a log file.</summary>
+/// <param name="Kind">How the file ends.</param>
+/// <param name="Offset">The offset after the last valid record.</param>
+/// <param name="Reason">A description for messages.</param>
 internal readonly record struct LogTailVerdict(LogTailKind Kind, long Offset, string Reason);
 
 /// <summary>
-/// Decides whether what follows the last good record of a file is padding, a torn write or damage. Apache's format has no durable mark,
-/// so a torn write has to be recognised by its traces: a record that is short, lacks its end marker, or lost a whole 512-byte sector
-/// (which then reads as zeros, because log files are only ever extended with zeros). A complete record with a wrong checksum has none
-/// of them: that one was acknowledged and then damaged, and cutting it would lose an acknowledged write.
+/// Decides whether the bytes after a file's last valid record are padding, a torn write or damage. Apache's format does not mark what was
+/// synced, so a torn write is recognized by its traces: a record that is short, lacks its end marker, or lost a whole 512-byte sector. A
+/// lost sector reads as zeros, because logs are extended only with zeros. A complete record with a wrong checksum has none of these traces.
+/// It was acknowledged and then damaged, so truncating it would lose an acknowledged write.
 /// </summary>
 internal static class LogTail
 {
     /// <summary>
-    /// Bytes that may be written between two syncs. The writer syncs before it would exceed this with more than one record, so records
-    /// that are whole behind a torn one can be at most this far away; farther ones were acknowledged, and the tear is damage.
+    /// The most bytes written between two fsyncs, unless a single record is larger. Intact records after a torn write therefore lie within
+    /// this distance. Records further away were acknowledged, so the bad record before them is damage.
     /// </summary>
     public const int MaxUnsyncedBytes = 1024 * 1024;
 
     private const int Sector = 512;
     private const int ChunkLength = 64 * 1024;
 
-    // The checksum's upper half is zero in every record, so zeros there are no trace of a lost sector.
+    // The upper four bytes of every checksum are zero, so zeros there do not indicate a lost sector.
     private const int AlwaysZero = 4;
 
-    /// <summary>Judges the place where a reader stopped.</summary>
-    /// <param name="reader">Has just returned <paramref name="status"/>.</param>
-    /// <param name="status">Anything but a record.</param>
-    /// <param name="last">The last good record's zxid.</param>
-    /// <param name="maxEntryLength">The reader's bound.</param>
+    /// <summary>Classifies the position at which a reader stopped.</summary>
+    /// <param name="reader">The reader that has just returned <paramref name="status"/>.</param>
+    /// <param name="status">Any status except a valid record.</param>
+    /// <param name="last">The zxid of the last valid record.</param>
+    /// <param name="maxEntryLength">The maximum length of an entry.</param>
     public static LogTailVerdict Judge(LogSegmentReader reader, LogReadStatus status, Zxid last, int maxEntryLength)
     {
         long start = reader.Offset;
@@ -72,7 +72,7 @@ internal static class LogTail
         if (lostSector)
             return new LogTailVerdict(LogTailKind.Torn, start, $"{what}; one of its sectors was never written");
 
-        // Of a write that ended within its first bytes there is no length yet, and nothing behind.
+        // A write that was interrupted within the prefix leaves no complete length and no data after it.
         if (status is LogReadStatus.Short or LogReadStatus.NoEndMarker || dataEnd - start < LogRecord.PrefixLength)
             return new LogTailVerdict(LogTailKind.Torn, start, what);
         return new LogTailVerdict(LogTailKind.Damaged, start, what);
@@ -87,7 +87,7 @@ internal static class LogTail
         _ => "the padding contains nonzero bytes",
     };
 
-    /// <summary>Behind the last byte that is not zero, or <paramref name="start"/> when there is none.</summary>
+    /// <summary>Returns the offset after the last nonzero byte, or <paramref name="start"/> if there is none.</summary>
     public static long FindDataEnd(IDiskFile file, long start)
     {
         byte[] chunk = ArrayPool<byte>.Shared.Rent(ChunkLength);
@@ -130,10 +130,9 @@ internal static class LogTail
         return false;
     }
 
-    /// <summary>Whether the sector of a byte reads as zeros from the record's beginning to the sector's end.</summary>
-    /// <param name="file">The log.</param>
-    /// <param name="at">The byte.</param>
-    /// <param name="start">Where the record begins.</param>
+    /// <summary>
+    /// Whether the sector that contains offset <c>at</c> reads as zeros, ignoring any part before the record at <c>start</c>.
+    /// </summary>
     public static bool IsLost(IDiskFile file, long at, long start)
     {
         Span<byte> sector = stackalloc byte[Sector];
@@ -147,15 +146,15 @@ internal static class LogTail
     }
 
     /// <summary>
-    /// Where to begin to look for later records: behind the values in the bad one, because a client's value may hold anything, whole records
-    /// too. Their lengths and that of the record stand apart, and have to fit: so no one place that has changed hides what was written later.
+    /// Returns the offset at which to search for later records. It skips the values in the bad record, because client data can look like a
+    /// record. The values' lengths must fit the record's separately stored length, so one damaged field cannot hide later records.
     /// </summary>
     private static long BehindValues(LogSegmentReader reader, Zxid last)
     {
         long at = reader.Offset + LogRecord.PrefixLength;
         Span<byte> header = stackalloc byte[LogRecord.MinEntryLength];
 
-        // The first record is on the disk before its file has a name, so it is never torn.
+        // The first record is durable before its file is renamed, so it is never torn.
         bool isNext = last != Zxid.Zero && reader.File.Read(header, at) == header.Length
             && TransactionLog.IsSuccessor(last, LogRecord.ZxidOf(header));
         if (!isNext)
@@ -172,7 +171,7 @@ internal static class LogTail
         return end < reader.NextOffset ? end : reader.Offset + 1;
     }
 
-    /// <summary>Behind the parts of a multi, as far as their lengths are there and within the record. Each is a type and a field.</summary>
+    /// <summary>Skips the parts of a multi, each a type and a field, while their lengths are nonzero and fit in the record.</summary>
     private static long BehindParts(LogSegmentReader reader, long at)
     {
         int parts = ReadInt32(reader.File, at);
@@ -188,7 +187,7 @@ internal static class LogTail
         return at;
     }
 
-    /// <summary>Behind a path, a value or a part of a multi: its length comes first.</summary>
+    /// <summary>Returns the offset after a length-prefixed field: a path, a value or a part of a multi.</summary>
     private static long BehindField(IDiskFile file, long at) => at + sizeof(int) + Math.Max(0, ReadInt32(file, at));
 
     private static int ReadInt32(IDiskFile file, long at)
@@ -197,7 +196,7 @@ internal static class LogTail
         return file.Read(bytes, at) == bytes.Length ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
     }
 
-    /// <summary>The first place behind a bad record where a whole, later record stands, or -1.</summary>
+    /// <summary>Returns the offset of the first intact, later record after a bad one, or -1.</summary>
     private static long FindRecord(IDiskFile file, long start, long end, Zxid last, int maxEntryLength)
     {
         byte[] chunk = new byte[ChunkLength];

@@ -3,10 +3,10 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Cuts the history of a member behind a transaction that its leader does not know. Snapshots that may hold anything beyond the cut go
-/// first (Apache leaves them, and the next start brings back what was cut: ZOOKEEPER-4837), then the logs from the last one on, each
-/// durably, then the end of the one that holds the cut. So after a crash anywhere, what is left is the old history up to some transaction
-/// not before the cut: it is gapless, both kinds of server open it, and the cut can be asked for again.
+/// Truncates a member's history to remove transactions that its leader does not have. It first deletes the snapshots that may contain them
+/// (Apache keeps these, so its next startup restores the removed transactions: ZOOKEEPER-4837). It then durably deletes the later logs,
+/// newest first, and finally truncates the log that contains the target. A crash at any point leaves a gapless prefix of the old history
+/// that reaches at least the target. Both this server and Apache can open it, and the truncation can be repeated.
 /// </summary>
 internal sealed class LogTruncation
 {
@@ -23,9 +23,9 @@ internal sealed class LogTruncation
         _log = new LogReader(disk, options.LogFiles, options.MaxEntryLength);
     }
 
-    /// <summary>Cuts. Nothing may be writing to log or snapshots.</summary>
-    /// <param name="last">What is to be the last transaction.</param>
-    /// <returns>Whether it is; otherwise nothing was changed, because the files do not hold that transaction and a way to it.</returns>
+    /// <summary>Truncates the history. No log or snapshot may be written during the call.</summary>
+    /// <param name="last">The last transaction to keep.</param>
+    /// <returns>False if the files do not contain that transaction and the history up to it. Nothing is changed in that case.</returns>
     /// <exception cref="StorageException">The files are damaged, or the disk failed.</exception>
     public bool Run(Zxid last)
     {
@@ -39,7 +39,7 @@ internal sealed class LogTruncation
         if (beyond.Count > 0)
             _disk.SyncDirectory(_options.SnapshotFiles);
 
-        // One at a time and durably: a removal may reach the disk before an earlier one, and a log that is missing before another is a gap.
+        // Sync after each deletion: deletions can reach the disk out of order, and a missing earlier log would leave a gap.
         for (int i = cut.Later.Count - 1; i >= 0; i--)
         {
             _disk.Delete(cut.Later[i]);
@@ -52,8 +52,8 @@ internal sealed class LogTruncation
     }
 
     /// <summary>
-    /// Whether a snapshot may hold a transaction beyond the cut: by its name, or because it was written while the tree changed and says in
-    /// its trailer how far the tree was then.
+    /// Whether a snapshot may contain a transaction after the target. Its name shows this, or its trailer if the tree changed while the
+    /// snapshot was being written.
     /// </summary>
     private bool IsBeyond(SnapshotFile file, Zxid last) =>
         file.Last > last || (_snapshots.LooksWhole(file) && SnapshotTrailerReader.ReachOf(_disk, file) > last);
@@ -69,7 +69,7 @@ internal sealed class LogTruncation
         return null;
     }
 
-    /// <summary>Reads the log from the snapshot to its end, all of it, so that no gap and no damage is found when it is too late.</summary>
+    /// <summary>Reads the whole log after the snapshot, so that any gap or damage is found before a file is changed.</summary>
     private LogCut? FindCut(Zxid start, Zxid last)
     {
         long length = 0;
@@ -79,7 +79,7 @@ internal sealed class LogTruncation
         Zxid previous = start;
         foreach ((Zxid first, string file) in _log.FilesBehind(start))
         {
-            // What one of Apache's servers has logged twice may stand in two files: there is no one place to cut then.
+            // A transaction that an Apache server logged twice can be in two files, which leaves no single place to truncate.
             if (first > start && first <= previous)
                 return null;
 
@@ -122,9 +122,9 @@ internal sealed class LogTruncation
         file.Sync();
     }
 
-    /// <summary>What is to be done to the logs.</summary>
-    /// <param name="Path">The file to be cut, if one has to be.</param>
-    /// <param name="Length">What stays of it.</param>
-    /// <param name="Later">The files that go, in ascending order.</param>
+    /// <summary>The planned changes to the logs.</summary>
+    /// <param name="Path">The file to truncate, if any.</param>
+    /// <param name="Length">The new length of that file.</param>
+    /// <param name="Later">The files to delete, in ascending order.</param>
     private sealed record LogCut(string? Path, long Length, List<string> Later);
 }

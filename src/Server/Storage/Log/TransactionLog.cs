@@ -4,12 +4,12 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The write side of the log. Every start begins a new file, as in Apache: what an earlier process left is never appended to. After any
-/// failed write or sync it refuses to go on, because what is on disk is then unknown.
+/// Writes the transaction log. As in Apache, every startup begins a new file and never appends to an earlier one. After a failed write or
+/// fsync it rejects all further operations, because the state on disk is unknown.
 /// </summary>
 internal sealed class TransactionLog : IDisposable
 {
-    // A batch larger than this is rare; its buffer is not kept.
+    // A staging buffer above this size is released after use, because such large batches are rare.
     private const int KeptBuffer = 4 * 1024 * 1024;
 
     private readonly IDisk _disk;
@@ -19,7 +19,7 @@ internal sealed class TransactionLog : IDisposable
     private int _staged;
     private bool _hasFailed;
 
-    /// <summary>Continues the log behind <paramref name="last"/>.</summary>
+    /// <summary>Continues the log after <paramref name="last"/>.</summary>
     public TransactionLog(IDisk disk, StorageOptions options, Zxid last)
     {
         _disk = disk;
@@ -30,15 +30,15 @@ internal sealed class TransactionLog : IDisposable
     /// <summary>The last transaction appended.</summary>
     public Zxid Last { get; private set; }
 
-    /// <summary>Records in the present file.</summary>
+    /// <summary>The number of records in the current file.</summary>
     public long RecordsSinceRoll { get; private set; }
 
-    /// <summary>Bytes in the present file, padding not counted.</summary>
+    /// <summary>The number of bytes in the current file, excluding padding.</summary>
     public long BytesSinceRoll => _segment?.Position ?? 0;
 
     /// <summary>
-    /// Writes the entries in order. Nothing is durable before <see cref="Flush"/>, except that a batch larger than
-    /// <see cref="LogTail.MaxUnsyncedBytes"/> is synced in pieces, on which the recognition of torn writes relies.
+    /// Writes the entries in order. They are durable only after <see cref="Flush"/>. A batch larger than
+    /// <see cref="LogTail.MaxUnsyncedBytes"/> is also synced in parts, because the detection of torn writes relies on that limit.
     /// </summary>
     public void Append(LogBatch batch)
     {
@@ -61,7 +61,7 @@ internal sealed class TransactionLog : IDisposable
         _hasFailed = false;
     }
 
-    /// <summary>Ends the present file; the next append begins another one.</summary>
+    /// <summary>Ends the current file. The next append begins a new one.</summary>
     public void Roll()
     {
         Flush();
@@ -73,7 +73,7 @@ internal sealed class TransactionLog : IDisposable
         _hasFailed = false;
     }
 
-    /// <summary>The files end somewhere else now. Only between <see cref="Roll"/> and the next append.</summary>
+    /// <summary>Sets the last transaction after the files change. Valid only between <see cref="Roll"/> and the next append.</summary>
     public void Continue(Zxid last)
     {
         RequireUsable();
@@ -82,7 +82,7 @@ internal sealed class TransactionLog : IDisposable
         Last = last;
     }
 
-    /// <summary>Lets go of the file without touching it.</summary>
+    /// <summary>Closes the file without writing or syncing.</summary>
     public void Dispose()
     {
         _hasFailed = true;
@@ -134,7 +134,7 @@ internal sealed class TransactionLog : IDisposable
             segment.Sync(_options.ForceSync);
     }
 
-    /// <summary>Zxids are gapless inside an epoch; a new epoch may begin anywhere above.</summary>
+    /// <summary>Whether one zxid can follow another. Zxids are consecutive within an epoch, and any later epoch may follow.</summary>
     public static bool IsSuccessor(Zxid previous, Zxid next) => next == previous.Next || next.Epoch > previous.Epoch;
 
     private void RequireUsable()

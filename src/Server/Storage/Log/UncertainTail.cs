@@ -3,20 +3,18 @@ using System.Buffers;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The end of a log that an earlier process may have failed to sync. The system then drops the pages from its work and goes on showing
-/// them: whoever reads the file finds records that are on no disk, and every further sync succeeds without writing them. Written again,
-/// they are work once more, and the sync behind that tells the truth.
+/// Rewrites the end of a log that an earlier process may have failed to sync. After a failed fsync, the kernel marks the pages clean but
+/// keeps them cached. Reads then return records that are not on disk, and later fsyncs succeed without writing them. Rewriting makes the
+/// pages dirty again, so the next fsync either persists them or fails.
 /// </summary>
 internal static class UncertainTail
 {
     private const int ChunkLength = 256 * 1024;
 
-    /// <summary>Writes what may be missing on the disk once more, byte for byte in its place. Durable after a sync of the file.</summary>
-    /// <param name="file">The log, without a torn end.</param>
-    /// <param name="lastRecord">
-    /// Where its last record begins: one that is larger than all that may be unsynced was synced by itself.
-    /// </param>
-    /// <returns>Bytes written.</returns>
+    /// <summary>Rewrites in place the bytes that may be missing from the disk. They are durable after the next fsync of the file.</summary>
+    /// <param name="file">The log. Any torn write must already be truncated.</param>
+    /// <param name="lastRecord">The offset of the last record. A record above the limit for unsynced bytes was synced in one piece.</param>
+    /// <returns>The number of bytes written.</returns>
     public static long WriteAgain(IDiskFile file, long lastRecord)
     {
         long end = LogTail.FindDataEnd(file, 0);

@@ -6,11 +6,11 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>What stands behind the body of a snapshot.</summary>
-/// <param name="HasDigest">Whether there is a digest block with a digest in it.</param>
+/// <summary>The data after the body of a snapshot.</summary>
+/// <param name="HasDigest">Whether a digest block exists and contains a digest.</param>
 /// <param name="DigestZxid">The transaction the digest belongs to.</param>
 /// <param name="Digest">The tree's digest, version 2.</param>
-/// <param name="LastZxid">Apache 3.9's last transaction at the end of writing; the name of the file decides, not this.</param>
+/// <param name="LastZxid">The last transaction when Apache 3.9 finished writing. The file name takes precedence over it.</param>
 internal readonly record struct SnapshotTrailer(bool HasDigest, Zxid DigestZxid, long Digest, Zxid? LastZxid)
 {
     /// <summary>Whether there is a digest block, even an empty one.</summary>
@@ -18,12 +18,12 @@ internal readonly record struct SnapshotTrailer(bool HasDigest, Zxid DigestZxid,
 }
 
 /// <summary>
-/// Reads one snapshot front to back: the header at once, the body on demand, then <see cref="Complete"/> for the seals. Every length is
-/// bounded before memory is taken.
+/// Reads one snapshot sequentially: the header on construction, the body on demand, and the seals in <see cref="Complete"/>. Every length
+/// is checked against a limit before memory is allocated.
 /// </summary>
 internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
 {
-    /// <summary>Bytes of a seal: checksum, length 1, '/'.</summary>
+    /// <summary>The size of a seal in bytes: a checksum, the length 1, and '/'.</summary>
     public const int SealLength = 13;
 
     private const int BufferLength = 64 * 1024;
@@ -41,7 +41,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     private Adler32 _adler = new();
 
     /// <summary>Opens the file and reads its header.</summary>
-    /// <exception cref="CorruptSnapshotException">It does not begin like a snapshot.</exception>
+    /// <exception cref="CorruptSnapshotException">The file does not begin with a snapshot header.</exception>
     public SnapshotFileReader(IDisk disk, string path, int maxLength)
     {
         _path = path;
@@ -86,7 +86,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
         return isNull ? [] : Take(length);
     }
 
-    /// <summary>Checks the seal behind the body and reads what follows it.</summary>
+    /// <summary>Checks the seal after the body and reads the trailer.</summary>
     public SnapshotTrailer Complete()
     {
         CheckSeal();
@@ -117,11 +117,11 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     }
 
     /// <summary>
-    /// Reads the file to its end and checks its last seal, which covers every byte before it, without understanding the body. So a damaged
-    /// snapshot is found before anything of it reached the tree.
+    /// Checks the final seal, which covers every byte before it, without parsing the body. This detects a damaged snapshot before any of it
+    /// is loaded into the tree.
     /// </summary>
-    /// <param name="isHurried">Whether somebody waits for the end: then it is given up.</param>
-    /// <returns>Whether it was read to its end.</returns>
+    /// <param name="isHurried">Returns true to abandon the check.</param>
+    /// <returns>False if the check was abandoned.</returns>
     public bool Verify(Func<bool>? isHurried = null)
     {
         while (Fill(SealLength + 1))
@@ -168,7 +168,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
             $"a value has the length {length}; the limit is {_maxLength} bytes");
     }
 
-    /// <summary>Bytes to the end, when they are few enough to be a trailer.</summary>
+    /// <summary>The number of bytes left in the file. Exact only if they are few enough to be a trailer.</summary>
     private int Remaining()
     {
         Fill(BufferLength / 2);
@@ -183,7 +183,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
         return _buffer.AsSpan(_position - length, length);
     }
 
-    /// <summary>Brings that many unread bytes into the buffer, if the file has them.</summary>
+    /// <summary>Buffers at least the given number of unread bytes. Returns false if the file ends first.</summary>
     private bool Fill(int length)
     {
         if (_end - _position >= length)

@@ -4,12 +4,12 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Writes one snapshot: header, the body that the caller appends, seal, digest, seal. It is written as <c>tmp-snapshot.N</c> and gets its
-/// name when it is durable, so a crash never leaves a partial file that looks like a snapshot. Disposed before completion, it leaves nothing.
+/// Writes one snapshot: the header, the caller's body, a seal, the digest and another seal. The file is named <c>tmp-snapshot.N</c> until
+/// it is durable, so a crash never leaves a partial file that looks like a snapshot. Disposal before completion deletes it.
 /// </summary>
 internal sealed class SnapshotFileWriter : IDisposable
 {
-    /// <summary>Bytes after which what was written is brought to the disk: what a sync of the log may at most find before it.</summary>
+    /// <summary>Data is written out after this many bytes, which limits how much snapshot data can delay an fsync of the log.</summary>
     public const int WriteOutLength = 512 * 1024;
 
     private const int BufferLength = 64 * 1024;
@@ -29,10 +29,10 @@ internal sealed class SnapshotFileWriter : IDisposable
 
     /// <summary>Begins the snapshot of the state after <paramref name="last"/>.</summary>
     /// <param name="disk">The disk.</param>
-    /// <param name="directory">Where.</param>
-    /// <param name="last">The last transaction in it.</param>
-    /// <param name="completed">Hears when it is durable.</param>
-    /// <param name="name">What it is called then, if not as snapshots are.</param>
+    /// <param name="directory">The snapshot directory.</param>
+    /// <param name="last">The last transaction in the snapshot.</param>
+    /// <param name="completed">Called when the snapshot is durable.</param>
+    /// <param name="name">The final file name, or null for the standard name.</param>
     public SnapshotFileWriter(IDisk disk, string directory, Zxid last, Action<Zxid>? completed = null, string? name = null)
     {
         _disk = disk;
@@ -47,10 +47,10 @@ internal sealed class SnapshotFileWriter : IDisposable
         Append(header);
     }
 
-    /// <summary>The last transaction the snapshot contains; its name.</summary>
+    /// <summary>The last transaction in the snapshot, which determines its name.</summary>
     public Zxid Last { get; }
 
-    /// <summary>Bytes so far.</summary>
+    /// <summary>The number of bytes appended so far.</summary>
     public long Length => _written + _buffered;
 
     /// <summary>Adds a piece of the body: sessions, ACL table, znodes, terminator.</summary>
@@ -77,7 +77,7 @@ internal sealed class SnapshotFileWriter : IDisposable
         Publish();
     }
 
-    /// <summary>The first half of <see cref="Complete"/>: writes the rest. Until then a failed write has harmed nothing but this file.</summary>
+    /// <summary>The first step of <see cref="Complete"/>: writes the trailer. Up to here, a failed write affects only this file.</summary>
     public void Seal(Zxid digestZxid, long digest)
     {
         AppendSeal();
@@ -90,7 +90,7 @@ internal sealed class SnapshotFileWriter : IDisposable
         WriteBuffer();
     }
 
-    /// <summary>The other half of <see cref="Complete"/>: makes it durable under its name.</summary>
+    /// <summary>The second step of <see cref="Complete"/>: makes the file durable under its final name.</summary>
     public void Publish()
     {
         _file!.Sync();
@@ -112,7 +112,7 @@ internal sealed class SnapshotFileWriter : IDisposable
         _disk.Delete(_unfinished);
     }
 
-    // A seal is the checksum of everything before it and the string "/", which no znode has for a path.
+    // A seal is the checksum of all preceding bytes, followed by the string "/", which is not the path of any stored znode.
     private void AppendSeal()
     {
         Span<byte> seal = stackalloc byte[SnapshotFileReader.SealLength];

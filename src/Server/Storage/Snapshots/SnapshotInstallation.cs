@@ -2,10 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>A snapshot that came from the leader, beside the present tree and not on disk yet.</summary>
+/// <summary>A snapshot received from the leader. It is held in memory beside the current tree and is not yet on disk.</summary>
 internal interface IReceivedSnapshot
 {
-    /// <summary>Applies an entry of the leader's log. Those that are in the snapshot change nothing.</summary>
+    /// <summary>Applies an entry of the leader's log. An entry that the snapshot already contains has no effect.</summary>
     void Apply(ReadOnlySpan<byte> entry);
 
     /// <summary>Appends the body and completes the file.</summary>
@@ -13,10 +13,10 @@ internal interface IReceivedSnapshot
 }
 
 /// <summary>
-/// Lets a snapshot from the leader take the place of everything a member has. Nothing older stays: between the end of the old log and the
-/// snapshot there may be a gap that the files do not show, and a server that served its history across it would lose writes on its
-/// followers (ZOOKEEPER-2099, 2846); nor may a start fall back on an older snapshot across it. What the other servers know of this one's
-/// acknowledgements stays true at every moment: the old history is there until the new state is durable.
+/// Replaces all of a member's data with a snapshot from the leader. No older file stays, because there may be an undetectable gap between
+/// the old log and the snapshot. Serving history across that gap would lose writes on followers (ZOOKEEPER-2099, 2846), and recovery must
+/// not fall back to a snapshot before it. The old history stays until the new state is durable, so the member's acknowledgements remain
+/// valid throughout.
 /// </summary>
 internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, SnapshotStore snapshots)
 {
@@ -24,10 +24,10 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     private readonly ResyncFile _resync = new(disk, options);
     private readonly Quarantine _quarantine = new(disk, options);
 
-    /// <summary>Installs. Nothing may be writing to log or snapshots.</summary>
-    /// <param name="last">The transaction that the snapshot is the state after.</param>
-    /// <param name="logged">The end of the present log.</param>
-    /// <param name="snapshot">The snapshot, complete.</param>
+    /// <summary>Installs the snapshot. No log or other snapshot may be written during the call.</summary>
+    /// <param name="last">The last transaction in the snapshot.</param>
+    /// <param name="logged">The last transaction in the current log.</param>
+    /// <param name="snapshot">The completely received snapshot.</param>
     /// <returns>The quarantine folder to which unusable files were moved, or null.</returns>
     /// <exception cref="DiskException">Fatal.</exception>
     public string? Run(Zxid last, Zxid logged, IReceivedSnapshot snapshot)
@@ -37,8 +37,8 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         if (unusable is not null)
             _resync.Write(unusable, slot);
 
-        // Beyond everything that is here a start takes the new snapshot as soon as it can be seen, whatever is left of the rest. Otherwise it
-        // would replay the old log on it, or prefer an old snapshot: then it stays hidden until they are gone, and a start finishes that.
+        // If the snapshot is ahead of all local files, recovery picks it regardless of what else remains. Otherwise recovery would replay
+        // the old log on it or prefer an old snapshot, so it stays hidden until they are deleted. After a crash, startup finishes that.
         bool isAhead = unusable is null && last >= logged && snapshots.Files().TrueForAll(file => file.Last <= last);
         using (SnapshotFileWriter writer = isAhead ? snapshots.Begin(last) : snapshots.BeginHidden(last, DataFileName.Installing(last)))
             snapshot.WriteTo(writer);
@@ -49,7 +49,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         return slot is { } used ? _quarantine.PathOf(used) : null;
     }
 
-    /// <summary>At a start: does the rest of an installation that a crash interrupted while the snapshot was hidden.</summary>
+    /// <summary>At startup, finishes an installation that a crash interrupted while the snapshot was hidden.</summary>
     public void Finish(List<string> notes)
     {
         foreach (DiskEntry entry in disk.List(options.SnapshotFiles))
@@ -64,11 +64,11 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     }
 
     /// <summary>
-    /// At a start of a member: if the log does not lead up to the newest snapshot, that one came from a leader, and what is older is removed
-    /// here. Apache's servers leave it, and a crash may have.
+    /// At a member's startup, removes the files older than the newest snapshot if the log does not lead up to it. Such a snapshot came from
+    /// a leader. Apache leaves the older files in place, and so can a crash.
     /// </summary>
-    /// <param name="newest">The snapshot that the start begins with; it is whole.</param>
-    /// <param name="notes">Says what was removed.</param>
+    /// <param name="newest">The zxid of the intact snapshot from which recovery starts.</param>
+    /// <param name="notes">Receives a note about the removed files.</param>
     public void Fence(Zxid newest, List<string> notes)
     {
         if (IsInLog(newest))
@@ -95,7 +95,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         if (_resync.Slot is { } slot)
             _quarantine.MoveAll(slot);
 
-        // Without a snapshot Apache's servers do not take the old logs for the state, whatever is left of them.
+        // Delete the snapshots first: without a snapshot, Apache does not mistake any remaining old logs for the state.
         Remove(options.SnapshotFiles, snapshots.Files().ConvertAll(static file => file.Path));
         Remove(options.LogFiles, _log.Files().ConvertAll(static file => file.Path));
         _resync.Remove();
@@ -111,7 +111,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         Remove(options.SnapshotFiles, [.. snapshots.Files().Select(static file => file.Path).Where(path => path != kept)]);
     }
 
-    /// <summary>Removes the snapshots before one, and the logs that end before it.</summary>
+    /// <summary>Removes the snapshots older than the given one, and the logs that have no transaction after it.</summary>
     private int RemoveBefore(Zxid newest)
     {
         List<(Zxid First, string Path)> logs = _log.Files();

@@ -10,15 +10,15 @@ namespace Coordination.Server.Storage;
 /// <param name="Length">Bytes on disk.</param>
 internal readonly record struct SnapshotFile(Zxid Last, string Path, string Suffix, long Length);
 
-/// <summary>The snapshot recovery begins with.</summary>
-/// <param name="File">The newest one that is whole, if there is any.</param>
-/// <param name="Damaged">Newer ones that are not, newest first.</param>
+/// <summary>The snapshot from which recovery starts.</summary>
+/// <param name="File">The newest intact snapshot, if any.</param>
+/// <param name="Damaged">The damaged snapshots that are newer than it, newest first.</param>
 internal sealed record SnapshotChoice(SnapshotFile? File, IReadOnlyList<(SnapshotFile File, CorruptSnapshotException Error)> Damaged);
 
 /// <summary>The snapshots of a directory.</summary>
 internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
 {
-    // Apache's loader tries as many.
+    // Apache's loader tries the same number of snapshots.
     private const int MaxCandidates = 100;
 
     private readonly ConcurrentDictionary<string, CorruptSnapshotException> _rejected = new(StringComparer.Ordinal);
@@ -27,7 +27,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
 
     private static ReadOnlySpan<byte> GzipMagic => [0x1F, 0x8B];
 
-    /// <summary>All snapshots, newest first, whole or not.</summary>
+    /// <summary>All snapshots, newest first, including damaged ones.</summary>
     public List<SnapshotFile> Files()
     {
         List<SnapshotFile> files = [];
@@ -37,13 +37,13 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
                 files.Add(new SnapshotFile(last, Path.Combine(directory, entry.Name), suffix, entry.Length));
         }
 
-        // The suffix makes the order of two files of one transaction definite: plain before compressed.
+        // The suffix orders snapshots of the same transaction deterministically: uncompressed before compressed.
         files.Sort((left, right) =>
             left.Last != right.Last ? right.Last.CompareTo(left.Last) : string.CompareOrdinal(left.Suffix, right.Suffix));
         return files;
     }
 
-    /// <summary>Finds the newest whole snapshot; every byte of it has been checked.</summary>
+    /// <summary>Finds the newest snapshot whose checksum is valid, and lists the damaged ones that are newer.</summary>
     public SnapshotChoice FindNewest()
     {
         List<(SnapshotFile File, CorruptSnapshotException Error)> damaged = [];
@@ -57,8 +57,8 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
         return new SnapshotChoice(null, damaged);
     }
 
-    /// <summary>The newest snapshot of which every byte is right.</summary>
-    /// <param name="isHurried">Whether somebody waits for the end: then none is found.</param>
+    /// <summary>Finds the newest snapshot whose checksum is valid.</summary>
+    /// <param name="isHurried">Returns true to abandon the search, which then returns null.</param>
     public SnapshotFile? FindWhole(Func<bool>? isHurried)
     {
         foreach (SnapshotFile file in Files().Take(MaxCandidates))
@@ -70,7 +70,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
         return null;
     }
 
-    /// <summary>Whether a file ends (or, compressed, begins) as a snapshot does; cheap, and no proof of its body.</summary>
+    /// <summary>Checks only that a file ends like a snapshot or, if compressed, begins like one. The body may still be damaged.</summary>
     public bool LooksWhole(SnapshotFile file)
     {
         using IDiskFile opened = disk.Open(file.Path, DiskOpenMode.Read);
@@ -85,7 +85,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
             && opened.Read(bytes, opened.Length - bytes.Length) == bytes.Length && bytes.SequenceEqual(LastBytes);
     }
 
-    /// <summary>Whether a snapshot can be read; every byte of it is checked.</summary>
+    /// <summary>Whether a snapshot is intact. Reads the whole file to verify its checksum.</summary>
     public bool IsWhole(SnapshotFile file) => Check(file) is null;
 
     /// <summary>Counts a snapshot with valid checksums as damaged, until a new snapshot replaces the file.</summary>
@@ -97,7 +97,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     /// <summary>Begins a snapshot of the state after <paramref name="last"/>.</summary>
     public SnapshotFileWriter Begin(Zxid last, Action<Zxid>? completed = null) => new(disk, directory, last, completed + Replaced);
 
-    /// <summary>Begins a snapshot that nobody sees yet: it becomes durable under a name that is not a snapshot's.</summary>
+    /// <summary>Begins a snapshot under a name that recovery does not treat as a snapshot, even once the file is durable.</summary>
     public SnapshotFileWriter BeginHidden(Zxid last, string name) => new(disk, directory, last, Replaced, name);
 
     private void Replaced(Zxid last) => _rejected.TryRemove(Path.Combine(directory, DataFileName.Snapshot(last)), out _);

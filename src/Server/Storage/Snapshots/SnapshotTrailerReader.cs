@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Reads how far the tree was when a snapshot of Apache's was finished, from the end of the file: Apache writes while the tree changes, so
-/// that a snapshot may hold transactions beyond the one it is named after. Where the end could be read in two ways, the answer is the
-/// higher one: whoever asks throws away what may be too new.
+/// Reads from a snapshot's trailer how far the tree had advanced when Apache finished writing it. Apache writes while the tree changes, so
+/// a snapshot may contain transactions after the one in its name. If the trailer is ambiguous, the higher zxid is returned, because the
+/// caller discards snapshots that may be too new.
 /// </summary>
 internal static class SnapshotTrailerReader
 {
@@ -17,7 +17,7 @@ internal static class SnapshotTrailerReader
 
     private static ReadOnlySpan<byte> SealEnd => [0, 0, 0, 1, (byte)'/'];
 
-    /// <summary>The highest transaction of which a whole snapshot may hold effects, as far as it says so.</summary>
+    /// <summary>The highest transaction whose effects an intact snapshot may contain, according to its name and trailer.</summary>
     public static Zxid ReachOf(IDisk disk, SnapshotFile file)
     {
         Span<byte> tail = stackalloc byte[TailLength];
@@ -36,7 +36,7 @@ internal static class SnapshotTrailerReader
         return EndsAt(tail, DigestLength) ? Max(reach, BinaryPrimitives.ReadInt64BigEndian(tail[^DigestLength..])) : reach;
     }
 
-    /// <summary>Whether a seal ends that many bytes before the end.</summary>
+    /// <summary>Whether a seal ends the given number of bytes before the end of the buffer.</summary>
     private static bool EndsAt(ReadOnlySpan<byte> tail, int length) =>
         tail.Length >= length + SnapshotFileReader.SealLength && tail[..^length].EndsWith(SealEnd);
 
@@ -61,7 +61,7 @@ internal static class SnapshotTrailerReader
         }
         catch (InvalidDataException)
         {
-            // It is not whole then, which others find out.
+            // The snapshot is damaged, which its verification reports.
             return 0;
         }
     }
