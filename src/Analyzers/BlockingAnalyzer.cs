@@ -30,7 +30,7 @@ public sealed class BlockingAnalyzer : DiagnosticAnalyzer
             context.ReportDiagnostic(Diagnostic.Create(Rules.DoNotBlock, context.Operation.Syntax.GetLocation(), source.Name));
     }
 
-    /// <summary>The task that an operation waits for without giving its thread back.</summary>
+    /// <summary>Returns the task on which an operation blocks its thread, if any.</summary>
     private static IOperation? BlockedOn(IOperation operation) => operation switch
     {
         IPropertyReferenceOperation { Property.Name: "Result", Instance: { } task } when Library.IsTask(task.Type) => Unshaped(task),
@@ -61,7 +61,7 @@ public sealed class BlockingAnalyzer : DiagnosticAnalyzer
         }
     }
 
-    /// <summary>The member of the library that a task comes from.</summary>
+    /// <summary>Returns the library member that produced a task, if any.</summary>
     private static ISymbol? SourceOf(IOperation task)
     {
         ISymbol? member = task switch

@@ -2,28 +2,28 @@ using Microsoft.CodeAnalysis;
 
 namespace Coordination.Analyzers;
 
-/// <summary>What becomes of a value.</summary>
+/// <summary>How a value is used.</summary>
 internal enum Fate
 {
     /// <summary>The value is discarded.</summary>
     Dropped,
 
-    /// <summary>Something about it is asked, and no more.</summary>
+    /// <summary>The value is only inspected.</summary>
     Asked,
 
-    /// <summary>It is disposed.</summary>
+    /// <summary>The value is disposed.</summary>
     Released,
 
-    /// <summary>It stands in a local variable.</summary>
+    /// <summary>The value is stored in a local variable.</summary>
     Local,
 
-    /// <summary>Others have it: it is returned, passed on, stored, or used in a way that is not understood.</summary>
+    /// <summary>The value escapes: it is returned, passed on, stored, or used in a way that the analyzer does not recognize.</summary>
     Kept,
 }
 
-/// <summary>Where a value ends up.</summary>
-/// <param name="fate">What becomes of it.</param>
-/// <param name="at">The operation that decides it.</param>
+/// <summary>The final use of a value.</summary>
+/// <param name="fate">How the value is used.</param>
+/// <param name="at">The operation that uses the value.</param>
 /// <param name="local">The variable, for <see cref="Fate.Local"/>.</param>
 internal readonly struct Destination(Fate fate, IOperation at, ILocalSymbol? local = null)
 {

@@ -7,13 +7,13 @@ namespace Coordination.Analyzers;
 /// <summary>Recognizes handles that their source releases. For example, a leader term ends with its latch.</summary>
 internal static class Givers
 {
-    /// <summary>Whether a hold ends by the disposal of what it was asked of.</summary>
-    /// <param name="call">The call that gave the hold.</param>
-    /// <param name="member">The member in which it stands.</param>
-    /// <returns>True if that is disposed somewhere, or if others have it and may do so.</returns>
+    /// <summary>Whether a handle is released when the object that it was acquired from is disposed.</summary>
+    /// <param name="call">The call that returned the handle.</param>
+    /// <param name="member">The member that contains the call.</param>
+    /// <returns>True if that object is disposed somewhere, or escapes to code that may dispose it.</returns>
     public static bool WillEnd(IInvocationOperation call, ISymbol member)
     {
-        // What a hold gives, a reader's for a writer's, is there to outlive it.
+        // A handle obtained from another handle, such as a read lock downgraded from a write lock, is meant to outlive it.
         if (call.Instance is not { Type: { } type } giver || Library.IsHold(type) || !type.AllInterfaces.Any(static one => one.Name == "IAsyncDisposable"))
             return false;
 
@@ -29,7 +29,7 @@ internal static class Givers
         };
     }
 
-    /// <summary>Whether any code of a type disposes what it calls by a name.</summary>
+    /// <summary>Whether any code in a type disposes a member or variable with the given name.</summary>
     private static bool IsDisposed(string name, INamedTypeSymbol type) => type.DeclaringSyntaxReferences
         .SelectMany(static part => part.GetSyntax().DescendantNodes())
         .OfType<IdentifierNameSyntax>()

@@ -7,7 +7,7 @@ namespace Coordination.Analyzers;
 /// <summary>Follows values through the operations of one member.</summary>
 internal static class Operations
 {
-    /// <summary>The whole body that an operation belongs to, functions around it included.</summary>
+    /// <summary>Returns the outermost body that contains an operation, including any enclosing functions.</summary>
     public static IOperation Root(this IOperation operation)
     {
         while (operation.Parent is { } parent)
@@ -15,7 +15,7 @@ internal static class Operations
         return operation;
     }
 
-    /// <summary>Every place where a local variable is named, its declaration excepted.</summary>
+    /// <summary>Returns every reference to a local variable, excluding its declaration.</summary>
     public static IEnumerable<ILocalReferenceOperation> References(this IOperation anywhere, ILocalSymbol local) =>
         anywhere.Root().Descendants().OfType<ILocalReferenceOperation>()
             .Where(reference => SymbolEqualityComparer.Default.Equals(reference.Local, local));
@@ -30,16 +30,16 @@ internal static class Operations
                 && declarator.Syntax.Span.End <= variable.Syntax.SpanStart)
             ?.GetVariableInitializer()?.Value;
 
-    /// <summary>Whether a variable is declared to be disposed at the end of its scope.</summary>
+    /// <summary>Whether a variable is declared with <c>using</c>.</summary>
     public static bool IsUsing(this IOperation declaration) =>
         declaration is IVariableDeclaratorOperation { Parent.Parent: IVariableDeclarationGroupOperation { Parent: { } statement } }
         && statement is IUsingDeclarationOperation or IUsingOperation;
 
-    /// <summary>Whether a call only gives a task another shape.</summary>
+    /// <summary>Whether a method only wraps or converts a task, as <c>ConfigureAwait</c> does.</summary>
     public static bool ReshapesTask(IMethodSymbol method) =>
         method.Name is "ConfigureAwait" or "AsTask" or "Preserve" or "WaitAsync" && !Library.Declares(method);
 
-    /// <summary>Follows a value, or the task that will bring it, outwards until it is clear what becomes of it.</summary>
+    /// <summary>Follows a value, or the task that produces it, through the enclosing operations to its final use.</summary>
     public static Destination Follow(this IOperation value)
     {
         while (value.Parent is { } parent)

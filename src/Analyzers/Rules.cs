@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Coordination.Analyzers;
 
-/// <summary>What the analyzers report. <c>docs/analyzers.md</c> explains each.</summary>
+/// <summary>The diagnostics that the analyzers report. <c>docs/analyzers.md</c> explains each one.</summary>
 internal static class Rules
 {
     /// <summary>An acquired handle is never released.</summary>
@@ -12,14 +12,14 @@ internal static class Rules
         "The handle returned by '{0}' is never released; declare it with 'await using'",
         "A handle that is neither disposed nor passed to other code blocks other clients until the session ends.");
 
-    /// <summary>A thread stands still for a round trip.</summary>
+    /// <summary>A thread blocks on an asynchronous call.</summary>
     public static readonly DiagnosticDescriptor DoNotBlock = Rule(
         "COORD002",
         "Do not block on asynchronous calls",
         "This call blocks the thread until '{0}' completes; use 'await' instead",
         "Blocking on a network call can starve the thread pool, which delays all other work, including the reaction to a lost lock.");
 
-    /// <summary>Work goes on although the hold is gone.</summary>
+    /// <summary>Work continues after its handle is lost.</summary>
     public static readonly DiagnosticDescriptor WatchHolds = Rule(
         "COORD003",
         "Detect the loss of a handle",
@@ -27,7 +27,7 @@ internal static class Rules
         "A handle can be lost while its owner awaits another operation. Another process can then do the same work concurrently.",
         DiagnosticSeverity.Info);
 
-    /// <summary>A subscription that cannot be ended.</summary>
+    /// <summary>A subscription is discarded, so it cannot be disposed.</summary>
     public static readonly DiagnosticDescriptor KeepSubscriptions = Rule(
         "COORD004",
         "Keep and dispose subscriptions",

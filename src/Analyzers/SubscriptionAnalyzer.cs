@@ -39,11 +39,11 @@ public sealed class SubscriptionAnalyzer : DiagnosticAnalyzer
         return call.Parent is IExpressionStatementOperation { Syntax: ExpressionStatementSyntax };
     }
 
-    /// <summary>What a method is called on, be it one of the type or an extension.</summary>
+    /// <summary>Returns the receiver of an instance method or an extension method.</summary>
     private static IOperation? Receiver(IInvocationOperation call) =>
         call.Instance ?? (call.TargetMethod.IsExtensionMethod ? call.Arguments.FirstOrDefault()?.Value : null);
 
-    /// <summary>Whether an observable comes from the library, with whatever operators of Rx in between.</summary>
+    /// <summary>Whether an observable comes from the library, directly or through Rx operators.</summary>
     private static bool IsOurs(IOperation? observable)
     {
         while (observable is not null)

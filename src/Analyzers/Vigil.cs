@@ -3,14 +3,14 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Whether work that awaits something under a hold could learn that the hold is lost.</summary>
-/// <param name="acquisition">The call that gave the hold.</param>
-/// <param name="hold">The variable it stands in.</param>
-/// <param name="uses">What is done with the variable.</param>
-/// <param name="endsBySelf">Whether the hold ends without a call: with the variable's scope, or with who gave it.</param>
+/// <summary>Checks whether code that awaits other work while it holds a handle can detect the loss of that handle.</summary>
+/// <param name="acquisition">The call that returned the handle.</param>
+/// <param name="hold">The variable that stores the handle.</param>
+/// <param name="uses">The uses of that variable.</param>
+/// <param name="endsBySelf">Whether the handle is released implicitly, at the end of the variable's scope or by its source.</param>
 internal sealed class Vigil(IInvocationOperation acquisition, ILocalSymbol hold, Destination[] uses, bool endsBySelf)
 {
-    /// <summary>Whether something else is awaited under the hold while nothing would tell of its loss.</summary>
+    /// <summary>Whether the code awaits other work while it holds the handle, with no way to detect its loss.</summary>
     public bool IsMissing()
     {
         if (uses.Any(Watches))
@@ -25,7 +25,7 @@ internal sealed class Vigil(IInvocationOperation acquisition, ILocalSymbol hold,
             one.Syntax.SpanStart >= from && one.Syntax.SpanStart < to && !one.Descendants().Any(IsHold));
     }
 
-    /// <summary>Whether anything is awaited in an operation itself, functions inside it excepted.</summary>
+    /// <summary>Whether an operation contains an await, ignoring nested functions.</summary>
     public static bool AwaitsWithin(IOperation operation) => AwaitsOf(operation, static _ => false).Any();
 
     /// <summary>Whether a use can detect the loss. Code that receives the handle can, but some of the handle's members cannot.</summary>
@@ -39,7 +39,7 @@ internal sealed class Vigil(IInvocationOperation acquisition, ILocalSymbol hold,
         _ => true,
     };
 
-    /// <summary>A statement <c>using (hold)</c> releases at its end, a call where it stands.</summary>
+    /// <summary>The position of a release: the end of a <c>using</c> statement, or the start of a call.</summary>
     private static int EndOf(IOperation release) => release is IUsingOperation ? release.Syntax.Span.End : release.Syntax.SpanStart;
 
     private static IEnumerable<IOperation> AwaitsOf(IOperation operation, Func<IOperation, bool> isUnheld)
@@ -57,7 +57,7 @@ internal sealed class Vigil(IInvocationOperation acquisition, ILocalSymbol hold,
 
     private IEnumerable<IOperation> Awaits(IOperation scope) => AwaitsOf(scope, IsUnheld);
 
-    /// <summary>The branch of an <c>if</c> that runs when nothing was acquired.</summary>
+    /// <summary>Whether an operation is the branch of an <c>if</c> that runs when no handle was acquired.</summary>
     private bool IsUnheld(IOperation operation) =>
         operation.Parent is IConditionalOperation branch && branch.Condition switch
         {
