@@ -3,19 +3,19 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Who may do what: the schemes world, auth, digest, ip, x509 and sasl, and the identity that nothing is forbidden to.</summary>
+/// <summary>Checks ACLs and credentials for the schemes world, auth, digest, ip, x509 and sasl, and for the super user.</summary>
 internal static class AccessControl
 {
     /// <summary>The scheme of an identity that passes every check.</summary>
     public const string SuperScheme = "super";
 
-    /// <summary>The scheme of addresses.</summary>
+    /// <summary>The scheme that identifies a client by its IP address.</summary>
     public const string IpScheme = "ip";
 
-    /// <summary>The scheme of subjects of client certificates.</summary>
+    /// <summary>The scheme that identifies a client by the subject of its certificate.</summary>
     public const string X509Scheme = "x509";
 
-    /// <summary>The scheme of users who have proved themselves by an exchange.</summary>
+    /// <summary>The scheme of users who authenticated with SASL.</summary>
     public const string SaslScheme = "sasl";
 
     private const string World = "world";
@@ -25,7 +25,7 @@ internal static class AccessControl
 
     private static readonly Identity SaslSuper = new(SaslScheme, "super");
 
-    /// <summary>Whether one of the identities may do what is wanted.</summary>
+    /// <summary>Whether the ACL grants any of the wanted permissions to one of the identities.</summary>
     public static bool Allows(Acl[] acl, Permissions wanted, Identities identities)
     {
         if (ReferenceEquals(acl, AclTable.OpenList) || acl.Length == 0 || identities.PassesEverything)
@@ -46,13 +46,11 @@ internal static class AccessControl
         return false;
     }
 
-    /// <summary>
-    /// Brings an access list into the form that is stored: no duplicates, <c>auth</c> replaced by the caller's own identities.
-    /// </summary>
-    /// <param name="requested">The request's list.</param>
-    /// <param name="identities">The caller's.</param>
-    /// <param name="room">What the list may take in the log; <c>auth</c> makes long ones out of short requests.</param>
-    /// <returns>The list, or null if the request's list is not valid or there is no room for it.</returns>
+    /// <summary>Converts an ACL to its stored form: removes duplicates and replaces <c>auth</c> with the caller's identities.</summary>
+    /// <param name="requested">The ACL in the request.</param>
+    /// <param name="identities">The caller's identities.</param>
+    /// <param name="room">The space left in the log entry. <c>auth</c> can expand a short request into a long ACL.</param>
+    /// <returns>The ACL, or null if the requested ACL is invalid or does not fit in the log entry.</returns>
     public static Acl[]? Normalize(IReadOnlyList<Acl>? requested, Identities identities, EntryRoom room)
     {
         if (requested is null || requested.Count == 0)
@@ -78,7 +76,7 @@ internal static class AccessControl
     }
 
     /// <summary>Adds credentials to a connection.</summary>
-    /// <returns>False if the scheme is unknown or refuses them.</returns>
+    /// <returns>False if the scheme is unknown or rejects the credentials.</returns>
     public static bool Authenticate(string? scheme, byte[]? credentials, Identities identities)
     {
         switch (scheme)
@@ -88,14 +86,14 @@ internal static class AccessControl
             case Digest when identities.Rules.HasDigest && credentials is not null:
                 return AuthenticateDigest(credentials, identities);
             case X509Scheme:
-                // The certificate was proved when the connection began; there is nothing to add.
+                // The TLS handshake already verified the certificate, so there is no identity to add.
                 return identities.HasScheme(X509Scheme);
             default:
                 return false;
         }
     }
 
-    /// <summary>The name that whoAmI shows: never the secret part.</summary>
+    /// <summary>Returns the user name that whoAmI reports, without the password hash.</summary>
     public static string UserOf(Identity identity) => identity.Scheme switch
     {
         IpScheme or X509Scheme or SaslScheme => identity.Id,
@@ -103,7 +101,7 @@ internal static class AccessControl
         _ => "",
     };
 
-    /// <summary>A list as shown to somebody without ADMIN: hashes of passwords are hidden.</summary>
+    /// <summary>Hides the password hashes in an ACL, for a caller without the ADMIN permission.</summary>
     public static Acl[] Mask(Acl[] acl) => Array.ConvertAll(
         acl,
         static entry => entry.Scheme == Digest ? entry with { Id = UserPart(entry.Id ?? "") + ":x" } : entry);
@@ -121,7 +119,7 @@ internal static class AccessControl
         return fits && identities.Add(new Identity(Digest, id));
     }
 
-    /// <summary>Whether an entry speaks of one of the identities; of addresses, whether any entry of the list does.</summary>
+    /// <summary>Whether an entry matches one of the identities. For an ip entry, checks all ip entries of the ACL at once.</summary>
     private static bool Names(Acl[] list, Acl entry, Permissions wanted, Identities identities)
     {
         if (entry.Scheme == IpScheme)
@@ -152,7 +150,7 @@ internal static class AccessControl
         }
     }
 
-    /// <summary>Only identities that somebody has proved count: an address is where a caller is, not who it is.</summary>
+    /// <summary>Expands <c>auth</c> to the caller's authenticated identities. An IP address does not authenticate a caller.</summary>
     private static bool AppendOwn(List<Acl> list, Permissions permissions, Identities identities)
     {
         bool any = false;
@@ -167,7 +165,7 @@ internal static class AccessControl
         return any;
     }
 
-    /// <summary>Any name, but with a realm no more than <c>user/host@realm</c>.</summary>
+    /// <summary>Accepts any name without a realm. A name with a realm must be <c>user@realm</c> or <c>user/host@realm</c>.</summary>
     private static bool IsSaslId(string? id)
     {
         if (id is null)
@@ -177,7 +175,7 @@ internal static class AccessControl
         return realm < 0 || (!id.AsSpan(realm + 1).ContainsAny('/', '@') && id.AsSpan(0, realm).Count('/') <= 1);
     }
 
-    /// <summary>As Java's <c>split(":")</c> sees it: two parts, where empty parts at the end do not count.</summary>
+    /// <summary>Whether the id has two parts under Java's <c>split(":")</c>, which drops trailing empty parts.</summary>
     private static bool IsDigestId(string? id)
     {
         if (id is null)

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Replaces the access list of a znode.</summary>
+/// <summary>Replaces the ACL of a znode.</summary>
 internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
 {
     /// <inheritdoc/>
@@ -47,7 +47,7 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
     public override void WriteReply(in OperationResult result, CommittedState state, ref JuteWriter reply) => result.Stat.Write(ref reply);
 }
 
-/// <summary>Reads the access list of a znode; hashes of passwords are shown to its administrators only.</summary>
+/// <summary>Reads the ACL of a znode. Only callers with the ADMIN permission see password hashes.</summary>
 internal sealed class GetAclOperation() : ReadOperation(OpCode.GetAcl)
 {
     /// <inheritdoc/>

@@ -5,14 +5,14 @@ using System.Net.Sockets;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Ids of the scheme <c>ip</c>: an IPv4 or IPv6 address, or a prefix of one as <c>address/bits</c>. Read as Apache reads them, not as the
-/// platform does, which takes 010.0.0.1 for octal and 10.1 for four numbers: an access list must not change its meaning.
+/// Parses ids of the <c>ip</c> scheme: an IPv4 or IPv6 address, or a prefix written as <c>address/bits</c>. It follows Apache's rules so
+/// that an ACL means the same on both servers. The .NET parser would read 010.0.0.1 as octal and accept 10.1.
 /// </summary>
 internal static class AddressRange
 {
     private const int LongestAddress = 16;
 
-    /// <summary>An address as an identity shows it: as Java writes it, without a zone; IPv4 within IPv6 is IPv4.</summary>
+    /// <summary>Formats an address as Java does, without a zone. An IPv4-mapped IPv6 address is formatted as IPv4.</summary>
     public static string TextOf(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6)
@@ -27,10 +27,10 @@ internal static class AddressRange
         return string.Join(':', groups);
     }
 
-    /// <summary>Whether text is such an id.</summary>
+    /// <summary>Whether the text is a valid address or prefix.</summary>
     public static bool IsValid(string? range) => TryParse(range, stackalloc byte[LongestAddress], out _, out _);
 
-    /// <summary>The bytes of an address in the form of <see cref="TextOf"/>; none if it is no address.</summary>
+    /// <summary>Parses an address in the format of <see cref="TextOf"/>. Returns an empty array if it is invalid.</summary>
     public static byte[] BytesOf(string address)
     {
         Span<byte> bytes = stackalloc byte[LongestAddress];
@@ -130,7 +130,7 @@ internal static class AddressRange
         return true;
     }
 
-    /// <summary>A number as Java's <c>Integer.parseInt</c> takes it: a sign is allowed, blanks are not.</summary>
+    /// <summary>Parses a number as Java's <c>Integer.parseInt</c> does: a sign is allowed, but whitespace is not.</summary>
     private static bool TryParseNumber(ReadOnlySpan<char> text, int radix, out int value)
     {
         value = 0;

@@ -4,7 +4,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Create in its four forms: plain, with stat, container, and with a time to live.</summary>
+/// <summary>Handles the four create requests: create, create2 (returns the stat), createContainer and createTTL.</summary>
 internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
 {
     /// <inheritdoc/>
@@ -20,7 +20,7 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         return Prepare(Code, new(Code, ttl.Path, ttl.Data, ttl.Acl, ttl.Mode, TimeToLive: ttl.TimeToLive), pending, caller);
     }
 
-    /// <summary>Judges a create, alone or as part of a multi. The order of the checks is Apache's; clients can tell.</summary>
+    /// <summary>Validates a create, alone or in a multi. Checks run in Apache's order, so clients see the same error.</summary>
     public static TransactionRecord Prepare(OpCode type, in MultiOperation request, PendingChanges pending, ICaller caller)
     {
         CreateMode mode = request.Mode;
@@ -102,15 +102,13 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             result.Stat.Write(ref reply);
     }
 
-    /// <summary>Whether a number means a mode at all.</summary>
+    /// <summary>Whether the value is a defined create mode.</summary>
     public static bool IsKnown(CreateMode mode) => mode is >= CreateMode.Persistent and <= CreateMode.PersistentSequentialWithTtl;
 
     /// <summary>Whether the mode asks for a time to live.</summary>
     public static bool HasTimeToLive(CreateMode mode) => mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
 
-    /// <summary>Whether a request would have its session own a znode. Decoding stops at what cannot be decoded: that is found out elsewhere.</summary>
-    /// <param name="type">What is asked for.</param>
-    /// <param name="request">The request's record.</param>
+    /// <summary>Whether a request creates an ephemeral znode. False if it is malformed: that error is reported elsewhere.</summary>
     public static bool WantsOwner(OpCode type, JuteReader request)
     {
         try
@@ -133,8 +131,8 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential or CreateMode.PersistentSequentialWithTtl;
 
     /// <summary>
-    /// A time where the mode wants none, or the other way round, must never reach the log: Apache takes createTTL with a plain mode and no
-    /// time, and then fails to apply it, at every start again.
+    /// Whether the request has a TTL exactly when its mode needs one. A mismatch must never reach the log: Apache accepts createTTL with a
+    /// plain mode and no TTL, and then fails to apply it at every start.
     /// </summary>
     private static bool IsTimeToLiveValid(OpCode type, in MultiOperation request) => type == OpCode.CreateTtl
         ? HasTimeToLive(request.Mode) && request.TimeToLive is > 0 and <= ZnodeOwner.MaxTimeToLive

@@ -2,11 +2,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Adds credentials to the connection. Answered on arrival, ahead of requests that still wait.</summary>
+/// <summary>Adds credentials to the connection. The server responds immediately, ahead of queued requests.</summary>
 internal sealed class AuthOperation() : Operation(OpCode.Auth)
 {
-    /// <summary>Takes the credentials of a request.</summary>
-    /// <returns>False if they are refused; the connection is closed then.</returns>
+    /// <summary>Authenticates the credentials in a request.</summary>
+    /// <returns>False if the credentials are rejected. The server then closes the connection.</returns>
     public static bool Authenticate(ref JuteReader request, Identities identities)
     {
         AuthPacket packet = request.Read<AuthPacket>();
@@ -15,16 +15,16 @@ internal sealed class AuthOperation() : Operation(OpCode.Auth)
 }
 
 /// <summary>
-/// One step of a SASL exchange, answered on arrival, as credentials are. Where no user is configured the answer is a null token and no
-/// error, upon which clients go on without an identity.
+/// Handles one step of a SASL exchange immediately, like an auth request. If no users are configured, the response is a null token without
+/// an error, and the client continues without an identity.
 /// </summary>
 internal sealed class SaslOperation() : Operation(OpCode.Sasl)
 {
-    /// <summary>Takes the token of a request.</summary>
+    /// <summary>Processes the token in a request.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="identities">Gain the user who is proved.</param>
-    /// <param name="exchange">The connection's; null: there are no users.</param>
-    /// <exception cref="JuteFormatException">The request holds no token; the connection is closed then.</exception>
+    /// <param name="identities">The connection's identities, to which the authenticated user is added.</param>
+    /// <param name="exchange">The connection's exchange, or null if no users are configured.</param>
+    /// <exception cref="JuteFormatException">The request has no token. The server then closes the connection.</exception>
     public static SaslStep Take(ref JuteReader request, Identities identities, SaslExchange? exchange)
     {
         if (request.Read<SaslToken>().Token is not { } token)

@@ -4,8 +4,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Delete, and the server's own deletion of empty containers and outlived znodes. A client's deleteContainer is refused: Apache performs it
-/// without any check of rights.
+/// Handles delete requests and the server's own deletion of empty containers and expired TTL znodes. A deleteContainer request from a
+/// client is rejected. Apache executes it without checking permissions.
 /// </summary>
 internal sealed class DeleteOperation(OpCode code)
     : WriteOperation(code, code == OpCode.DeleteContainer ? Standing.Refused : Standing.Served)
@@ -17,7 +17,7 @@ internal sealed class DeleteOperation(OpCode code)
         return Prepare(delete.Path, delete.Version, pending, caller);
     }
 
-    /// <summary>Judges a delete, alone or as part of a multi.</summary>
+    /// <summary>Validates a delete, alone or in a multi.</summary>
     public static TransactionRecord Prepare(string path, int version, PendingChanges pending, ICaller caller)
     {
         if (!IsDeletable(path))
@@ -44,12 +44,12 @@ internal sealed class DeleteOperation(OpCode code)
     }
 
     /// <summary>
-    /// Whether the time of an empty container or of a znode with a time to live has come. Asked again when the deletion is proposed: by
-    /// then a znode that is meant to stay may stand at the path, or a container that waits for its first child.
+    /// Whether an empty container or TTL znode is due for deletion. The check is repeated when the deletion is proposed, because by then
+    /// the path may hold a persistent znode or a new container that has not had a child yet.
     /// </summary>
     /// <param name="stat">The stored stat.</param>
     /// <param name="now">The wall clock, in milliseconds.</param>
-    /// <param name="maxNeverUsed">How long a container may wait for its first child, in milliseconds; 0 for ever.</param>
+    /// <param name="maxNeverUsed">How long a container that never had a child is kept, in milliseconds; 0 for no limit.</param>
     public static bool IsDue(in PersistedStat stat, long now, long maxNeverUsed)
     {
         long age = now - stat.Mtime;
@@ -58,7 +58,7 @@ internal sealed class DeleteOperation(OpCode code)
         return stat.EphemeralOwner == ZnodeOwner.Container && (stat.Cversion > 0 || (maxNeverUsed > 0 && age > maxNeverUsed));
     }
 
-    /// <summary>Judges the server's own deletion; much may have happened since the reaper looked.</summary>
+    /// <summary>Validates a deletion by the reaper. The znode may have changed since the reaper selected it.</summary>
     public static TransactionRecord PrepareReaping(string path, PendingChanges pending, long maxNeverUsed)
     {
         if (!IsDeletable(path))
@@ -76,10 +76,10 @@ internal sealed class DeleteOperation(OpCode code)
         return new DeleteTransaction(OpCode.DeleteContainer, path);
     }
 
-    /// <summary>Deletes a committed znode and tells its watchers.</summary>
+    /// <summary>Deletes a committed znode and notifies its watchers.</summary>
     public static bool Remove(string path, Zxid zxid, CommittedState state)
     {
-        // The list may leave the table with its last user, so it is looked up before.
+        // Read the ACL first: deleting the last znode that uses it removes it from the table.
         Acl[] acl = AclTable.OpenList;
         int length = 0;
         if (state.Tree.Find(path) is { } znode)

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Operations;
 
-/// <summary>Whether a text is a distinguished name, as the constructor of Java's <c>X500Principal</c> decides it.</summary>
+/// <summary>Validates X.500 distinguished names as the constructor of Java's <c>X500Principal</c> does.</summary>
 internal static class DistinguishedNameText
 {
     private const string NeedEscape = "<>\"";
@@ -12,7 +12,7 @@ internal static class DistinguishedNameText
         "GENERATION", "EMAIL", "EMAILADDRESS", "UID", "SERIALNUMBER",
     };
 
-    /// <summary>Whether the text can be read as a name. The empty one can.</summary>
+    /// <summary>Whether the text is a valid distinguished name. The empty string is valid.</summary>
     public static bool IsValid(string? text)
     {
         if (text is null)
@@ -80,7 +80,7 @@ internal static class DistinguishedNameText
     private static bool IsHex(ReadOnlySpan<char> digits) =>
         digits.Length >= 2 && digits.Length % 2 == 0 && digits.IndexOfAnyExcept(System.Buffers.SearchValues.Create("0123456789abcdefABCDEF")) < 0;
 
-    /// <summary>Up to the closing quotation mark, with nothing but blanks behind it.</summary>
+    /// <summary>Whether a quoted value has a closing quotation mark that is followed only by whitespace.</summary>
     private static bool IsQuoted(ReadOnlySpan<char> text)
     {
         for (int i = 0; i < text.Length; i++)
@@ -107,7 +107,7 @@ internal static class DistinguishedNameText
         return true;
     }
 
-    /// <summary>A backslash stands before a character that needs it, or before two hexadecimal digits.</summary>
+    /// <summary>Skips an escape sequence: a backslash followed by a special character or by two hexadecimal digits.</summary>
     private static bool TrySkipEscape(ReadOnlySpan<char> text, ref int at)
     {
         if (at + 1 >= text.Length)

@@ -5,33 +5,33 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Room in the log for the request under consideration. Members, and every server that opens the log, read an entry up to a limit: a longer
-/// one would cut off all followers of its leader, who has the longest history then, leads again, and sends it again. Requests are bounded,
-/// but <c>auth</c> in an access list stands for identities that are not in them, and a list of members grows by each request.
+/// Tracks the space left in the log entry of the request being validated. Members and log readers limit the size of an entry. A longer
+/// entry would disconnect every follower. Its leader would then have the longest history, be elected again and resend it. The request size
+/// limit is not enough: <c>auth</c> in an ACL expands to the caller's identities, and each reconfig can add members.
 /// </summary>
-/// <param name="longest">The longest entry that all of them read, in bytes.</param>
+/// <param name="longest">The largest entry that every reader accepts, in bytes.</param>
 /// <param name="apache">The lower limit that applies while an ensemble may have an Apache member.</param>
 internal sealed class EntryRoom(long longest, ApacheSizeLimit? apache = null)
 {
-    /// <summary>Type, length and code of an error inside a multi: the least that a part of it takes.</summary>
+    /// <summary>The minimum size of a part of a multi: the type, length and code of an error.</summary>
     private const int Part = 3 * sizeof(int);
 
     /// <summary>
-    /// Header, digest, the number of parts, and what stands before an entry that changes the members. A request that is no multi counts as
-    /// one part.
+    /// The fixed size of an entry: the header, the digest, the part count and the activation header of a reconfiguration. A request that is
+    /// not a multi counts as one part.
     /// </summary>
     private const int Around = 32 + 12 + sizeof(int) + ActivationHeader.Size + Part;
 
     /// <summary>
-    /// What a change has beside path, data and access entries, at most: the lengths of the latter two, a version, a time to live. The last
-    /// four bytes of its part are there for it.
+    /// The maximum size of a change without its path, data and ACL entries: the data length, the ACL length, a version and a TTL. Four
+    /// bytes are subtracted because <c>Part</c> already reserves them for an error code.
     /// </summary>
     private const int Fields = (3 * sizeof(int)) + sizeof(long) - sizeof(int);
 
     private long _left = longest - Around;
     private long _lists;
 
-    /// <summary>All of it is there for the next request.</summary>
+    /// <summary>Resets the available space for the next request.</summary>
     public void Clear()
     {
         _left = Math.Min(longest, apache?.MaxEntryBytes ?? longest) - Around;
@@ -39,13 +39,13 @@ internal sealed class EntryRoom(long longest, ApacheSizeLimit? apache = null)
     }
 
     /// <summary>
-    /// Takes what the parts of a multi need in any case. One that fails is logged with the changes before the failure and an error for each
-    /// part behind it, as Apache does it; so there is room for those too.
+    /// Reserves the minimum size of every part of a multi. As in Apache, a failed multi is logged with the changes before the failure and
+    /// an error for each later part, so those errors must always fit.
     /// </summary>
     public void TakeParts(int count) => _left -= (long)Part * count;
 
-    /// <summary>Takes what a change needs beside its access list.</summary>
-    /// <returns>Ok, or why it is refused: it would have fitted without the access lists, or not even then.</returns>
+    /// <summary>Reserves space for a change, excluding its ACL.</summary>
+    /// <returns>Ok if the change fits, InvalidAcl if it would fit without the ACLs, and otherwise BadArguments.</returns>
     public ErrorCode TakeChange(string path, byte[]? data = null)
     {
         if (Take(Fields + SizeOf(path) + (data?.Length ?? 0)))
@@ -55,8 +55,8 @@ internal sealed class EntryRoom(long longest, ApacheSizeLimit? apache = null)
         return _left + _lists >= 0 ? ErrorCode.InvalidAcl : ErrorCode.BadArguments;
     }
 
-    /// <summary>Takes what an entry of an access list needs.</summary>
-    /// <returns>False if there is not enough.</returns>
+    /// <summary>Reserves space for one ACL entry.</summary>
+    /// <returns>False if the ACL entry does not fit.</returns>
     public bool TakeEntry(Acl entry)
     {
         long size = sizeof(int) + SizeOf(entry.Scheme) + SizeOf(entry.Id);
@@ -64,13 +64,13 @@ internal sealed class EntryRoom(long longest, ApacheSizeLimit? apache = null)
         return Take(size);
     }
 
-    /// <summary>Takes what one of the paths needs that the end of a session lists.</summary>
-    /// <returns>False if there is not enough.</returns>
+    /// <summary>Reserves space for one path in a closeSession transaction.</summary>
+    /// <returns>False if the path does not fit.</returns>
     public bool TakePath(string path) => Take(SizeOf(path));
 
     /// <summary>
-    /// Bytes of a text with its length. Apache's servers write anew what they read, and give each half of a surrogate pair three bytes; so
-    /// here it may come to more than this server writes, never to less.
+    /// Returns the encoded size of a string, including its length prefix. Apache re-encodes the entries that it reads and writes three
+    /// bytes for each half of a surrogate pair. The result can therefore exceed what this server writes, but is never less.
     /// </summary>
     public static long SizeOf(string? text)
     {

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Reads the stat of a znode, and may leave a one-shot watch even where there is none.</summary>
+/// <summary>Reads the stat of a znode. Optionally sets a one-shot watch, even if the znode does not exist.</summary>
 internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
 {
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Lists the names of the children in order of creation, in the second form with the stat, and may leave a one-shot watch.</summary>
+/// <summary>Lists child names in creation order, and optionally sets a one-shot watch. getChildren2 also returns the stat.</summary>
 internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
 {
     /// <inheritdoc/>
@@ -15,7 +15,7 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
         if (error != ErrorCode.Ok)
             return error;
 
-        // The names first: a refusal must not leave a watch.
+        // Write the names first, so that a request rejected for its size does not set a watch.
         long room = caller.ReplyRoom;
         if (WriteNames(znode, room, ref reply) > room)
             return ErrorCode.BadArguments;
@@ -27,8 +27,8 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
         return ErrorCode.Ok;
     }
 
-    /// <summary>Writes the names as the tree keeps them, without a string for each.</summary>
-    /// <returns>About how many bytes were written; more than there is room for if it ended early, and then the reply is no good.</returns>
+    /// <summary>Writes the child names directly from the tree, without allocating strings.</summary>
+    /// <returns>The approximate size in bytes. If it exceeds <c>room</c>, the reply is incomplete and must be discarded.</returns>
     public static long WriteNames(Znode znode, long room, ref JuteWriter reply)
     {
         long size = sizeof(int);
@@ -57,8 +57,8 @@ internal sealed class GetAllChildrenNumberOperation() : ReadOperation(OpCode.Get
         if (error != ErrorCode.Ok)
             return error;
 
-        // Apache counts the keys of its map that begin with the path and a slash. Under the empty path that takes in the root's second
-        // key, "/", for which it subtracts two.
+        // Apache counts the keys of its map that start with the path and a slash. For the empty path, that includes the root's second key,
+        // "/". Apache subtracts the root's two keys only for the path "/".
         int descendants = state.Tree.CountDescendants(znode);
         reply.WriteInt32(get.Path.Length == 0 ? descendants + 1 : descendants);
         return ErrorCode.Ok;

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Reads data and stat, and may leave a one-shot watch.</summary>
+/// <summary>Reads the data and stat of a znode, and optionally sets a one-shot watch.</summary>
 internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
 {
     private const int ShortPath = 256;
@@ -27,7 +27,7 @@ internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
         return ErrorCode.Ok;
     }
 
-    /// <summary>Finds a znode that the caller may read, by a path as it stands in a request: reads are too many to make a string for each.</summary>
+    /// <summary>Finds a znode that the caller may read. Takes the UTF-8 path from the request, to avoid a string for every read.</summary>
     public static ErrorCode Find(ReadOnlySpan<byte> path, CommittedState state, ICaller caller, out Znode znode)
     {
         Span<char> text = path.Length <= ShortPath ? stackalloc char[ShortPath] : new char[path.Length];

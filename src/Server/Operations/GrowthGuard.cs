@@ -5,7 +5,7 @@ namespace Coordination.Server.Operations;
 
 /// <summary>
 /// Rejects writes that would grow the tree beyond its share of the memory. It counts proposals that are not applied yet, so pipelined
-/// writes cannot overshoot. Only validation asks it: a committed transaction is always applied.
+/// writes cannot overshoot. Only validation uses it: a committed transaction is always applied.
 /// </summary>
 /// <param name="tree">The committed tree.</param>
 /// <param name="limit">The limit for <see cref="DataTree.MemoryBytes"/>.</param>

@@ -3,24 +3,24 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Who asks: a connection with its session and identities.</summary>
+/// <summary>The sender of a request: a connection with its session and identities.</summary>
 internal interface ICaller
 {
-    /// <summary>The session.</summary>
+    /// <summary>The session id.</summary>
     long SessionId { get; }
 
-    /// <summary>Who the connection has proved to be; the first one is its address.</summary>
+    /// <summary>The connection's identities, including its IP address.</summary>
     Identities Identities { get; }
 
     /// <summary>The holder of the connection's watches.</summary>
     Watcher Watcher { get; }
 
-    /// <summary>Why the session may own no znode; <see cref="ErrorCode.Ok"/> if it may.</summary>
+    /// <summary>The error to return if the session may not own ephemeral znodes, or <see cref="ErrorCode.Ok"/> if it may.</summary>
     ErrorCode OwnershipRefusal { get; }
 
     /// <summary>
-    /// Bytes that the body of a reply may take on top of what the connection still has to take: one buffer holds it all, and its end would be
-    /// the server's.
+    /// The maximum size of a reply body in bytes, given the connection's unsent output. One buffer holds all of that output, and
+    /// overflowing it would stop the server.
     /// </summary>
     long ReplyRoom { get; }
 }

@@ -2,15 +2,15 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>What a leader's judgement of a change of members needs to know of the ensemble; asked in turns only.</summary>
+/// <summary>The ensemble state that a leader needs to validate a reconfiguration. Used only within a loop iteration.</summary>
 internal interface ILedEnsemble
 {
-    /// <summary>The configuration in force.</summary>
+    /// <summary>The committed configuration.</summary>
     QuorumConfiguration Committed { get; }
 
-    /// <summary>Whether a change is on its way and not committed yet.</summary>
+    /// <summary>Whether a reconfiguration is proposed but not yet committed.</summary>
     bool IsChanging { get; }
 
-    /// <summary>Whether enough voters of a configuration are connected to this leader, have its history and acknowledge what it proposes.</summary>
+    /// <summary>Whether a quorum of these voters is connected to this leader, synchronized and acknowledging proposals.</summary>
     bool HasQuorumOf(QuorumConfiguration configuration);
 }

@@ -5,19 +5,19 @@ namespace Coordination.Server.Operations;
 
 /// <summary>One identity of a connection.</summary>
 /// <param name="Scheme">For example <c>digest</c>.</param>
-/// <param name="Id">In the scheme's own form.</param>
+/// <param name="Id">The id, in the scheme's format.</param>
 internal readonly record struct Identity(string Scheme, string Id);
 
-/// <summary>Who a connection has proved to be, under the rules of its server. Its address is one of its identities.</summary>
+/// <summary>The identities of a connection, including its IP address, and the access rules that apply to them.</summary>
 internal sealed class Identities
 {
-    /// <summary>Characters of all identities of one connection; they are kept as long as it lives.</summary>
+    /// <summary>The limit on the total length of a connection's ids, which stay in memory until it closes.</summary>
     private const int MaxCharacters = 64 << 10;
 
-    /// <summary>What they take on the way to a leader, at most, in bytes: three for a character, and something around each identity.</summary>
+    /// <summary>The maximum size of the identities when forwarded to a leader: three bytes per character, plus framing.</summary>
     public const int MaxBytes = 4 * MaxCharacters;
 
-    /// <summary>More identities than this are looked up by hash: list and identities may both be long, and every read compares them.</summary>
+    /// <summary>Above this count, lookups use a hash set, because every read compares a possibly long ACL with the identities.</summary>
     private const int FewEnoughToCompare = 8;
 
     private Identity[] _list;
@@ -26,10 +26,10 @@ internal sealed class Identities
     private Acl[]? _askedList;
     private Permissions _granted;
 
-    /// <summary>A new connection.</summary>
-    /// <param name="rules">The server's.</param>
-    /// <param name="address">Where the connection comes from.</param>
-    /// <param name="certificateSubject">The subject of the client certificate that was verified, in the form of RFC 2253; null: there is none.</param>
+    /// <summary>Creates the identities of a new connection.</summary>
+    /// <param name="rules">The server's access rules.</param>
+    /// <param name="address">The client's IP address.</param>
+    /// <param name="certificateSubject">The verified client certificate's subject in RFC 2253 format, or null.</param>
     public Identities(AccessRules rules, IPAddress address, string? certificateSubject = null)
     {
         Rules = rules;
@@ -57,21 +57,21 @@ internal sealed class Identities
     /// <summary>The rules of the server.</summary>
     public AccessRules Rules { get; }
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of identities.</summary>
     public int Count => _list.Length;
 
-    /// <summary>Whether no access list is asked.</summary>
+    /// <summary>Whether the connection bypasses all ACLs.</summary>
     public bool PassesEverything { get; private set; }
 
-    /// <summary>Whether the connection may do anything beside authenticating itself.</summary>
+    /// <summary>Whether the connection may send requests other than authentication.</summary>
     public bool IsAdmitted { get; private set; }
 
-    /// <summary>In the order in which they were proved.</summary>
+    /// <summary>The identities, in the order in which they were added.</summary>
     public Identity this[int index] => _list[index];
 
-    /// <summary>Who a client of another server has proved to be there.</summary>
+    /// <summary>Creates the identities of a client that authenticated with another server.</summary>
     /// <param name="rules">The rules of this server.</param>
-    /// <param name="proved">What the other server says; null where nobody asks but the server itself.</param>
+    /// <param name="proved">The identities that the other server reported, or null for the server's own requests.</param>
     public static Identities Proved(AccessRules rules, IReadOnlyList<AuthId>? proved)
     {
         var list = new Identity[proved?.Count ?? 0];
@@ -80,10 +80,10 @@ internal sealed class Identities
         return new Identities(rules, list);
     }
 
-    /// <summary>For a leader.</summary>
+    /// <summary>Converts the identities for forwarding to a leader.</summary>
     public AuthId[] ToAuthIds() => Array.ConvertAll(_list, static identity => new AuthId(identity.Scheme, identity.Id));
 
-    /// <summary>Whether an identity of a scheme is among them.</summary>
+    /// <summary>Whether the connection has an identity of the scheme.</summary>
     public bool HasScheme(string scheme)
     {
         // An ACL check can call this for every request, so it must not allocate a closure.
@@ -96,19 +96,19 @@ internal sealed class Identities
         return false;
     }
 
-    /// <summary>Whether an identity is among them.</summary>
+    /// <summary>Whether the connection has the identity.</summary>
     public bool Contains(Identity wanted) => _set?.Contains(wanted) ?? Array.IndexOf(_list, wanted) >= 0;
 
     /// <summary>
-    /// What the entries of a list for addresses grant to this one. A list is stored once and neither it nor the address ever changes, so what
-    /// was found for the list asked last is kept: its entries are texts that would be read anew for every request.
+    /// Returns the permissions that an ACL's ip entries grant to this connection's address. The result for the last ACL is cached to avoid
+    /// parsing its entries for every request. That is safe because each ACL is stored once, and neither it nor the address changes.
     /// </summary>
     public Permissions GrantedToAddress(Acl[] list)
     {
         if (ReferenceEquals(list, _askedList))
             return _granted;
 
-        // Apache's servers send the identities of their clients in the order of a hash table.
+        // The address may not be first: Apache servers forward a client's identities in hash table order.
         _address ??= Array.Find(_list, static identity => identity.Scheme == AccessControl.IpScheme) is { Id: { } address }
             ? AddressRange.BytesOf(address)
             : [];
@@ -123,8 +123,8 @@ internal sealed class Identities
         return _granted;
     }
 
-    /// <summary>Adds an identity, unless it is there already.</summary>
-    /// <returns>False if the connection has too many.</returns>
+    /// <summary>Adds an identity, unless the connection already has it.</summary>
+    /// <returns>False if the identities would exceed their size limit.</returns>
     public bool Add(Identity added)
     {
         int size = added.Id.Length;

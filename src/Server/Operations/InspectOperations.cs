@@ -14,7 +14,7 @@ internal sealed class GetEphemeralsOperation() : ReadOperation(OpCode.GetEphemer
         byte[] start = IsEverything(prefix) ? [] : Encoding.UTF8.GetBytes(prefix!);
         ZnodeSet ephemerals = state.Tree.Indexes.EphemeralsOf(caller.SessionId);
 
-        // The count stands before the paths, so all are looked at twice: cheaper than a list of them, and next to nothing where none begins so.
+        // The count precedes the paths, so iterate twice. That is cheaper than building a list, and nearly free if no path matches.
         int count = start.Length == 0 ? ephemerals.Count : 0;
         if (start.Length > 0)
         {
@@ -42,7 +42,7 @@ internal sealed class GetEphemeralsOperation() : ReadOperation(OpCode.GetEphemer
         return ErrorCode.Ok;
     }
 
-    /// <summary>As Java trims: everything up to and including the space.</summary>
+    /// <summary>Whether the prefix matches every path. Like Java's <c>trim</c>, strips all characters up to U+0020.</summary>
     private static bool IsEverything(string? prefix)
     {
         ReadOnlySpan<char> rest = prefix;
@@ -67,7 +67,7 @@ internal sealed class WhoAmIOperation() : ReadOperation(OpCode.WhoAmI)
     }
 }
 
-/// <summary>Answers when everything of the session before it is answered; with one server that is all there is to wait for.</summary>
+/// <summary>Responds after all earlier requests of the session. A standalone server has nothing else to wait for.</summary>
 internal sealed class SyncOperation() : ReadOperation(OpCode.Sync)
 {
     /// <inheritdoc/>
@@ -78,7 +78,7 @@ internal sealed class SyncOperation() : ReadOperation(OpCode.Sync)
     }
 }
 
-/// <summary>Keeps the session alive, which every request does.</summary>
+/// <summary>Handles a ping. It has no work of its own, because every request keeps the session alive.</summary>
 internal sealed class PingOperation() : ReadOperation(OpCode.Ping)
 {
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Several writes and checks under one zxid, all or nothing; each is judged against what those before it will have changed.</summary>
+/// <summary>Applies writes and checks atomically under one zxid. Each part is validated against the effects of earlier ones.</summary>
 internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
 {
     /// <inheritdoc/>
@@ -86,7 +86,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         return operations;
     }
 
-    /// <summary>What Apache finds out while it decodes fails the request as a whole, and not the one operation.</summary>
+    /// <summary>Whether Apache can decode the operation. An error that it finds while decoding fails the whole request.</summary>
     private static bool IsPossible(in MultiOperation operation) => operation.Type switch
     {
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => CreateOperation.IsKnown(operation.Mode)
@@ -103,7 +103,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         _ => CreateOperation.Prepare(EffectiveType(operation), operation, pending, caller),
     };
 
-    /// <summary>Inside a multi the flags decide what is created, not the type; a time that the flags have no use for is dropped.</summary>
+    /// <summary>Returns the type of a create in a multi, where the mode overrides the requested type. An unused TTL is dropped.</summary>
     private static OpCode EffectiveType(in MultiOperation create) => create.Mode switch
     {
         CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl => OpCode.CreateTtl,
@@ -122,7 +122,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
     }
 }
 
-/// <summary>Demands a version. Only a multi may hold it: alone it is no request.</summary>
+/// <summary>Checks the version of a znode. It is valid only inside a multi.</summary>
 internal sealed class CheckOperation() : WriteOperation(OpCode.Check, Standing.Unknown)
 {
     /// <inheritdoc/>
@@ -132,7 +132,7 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, Standing.U
         return Prepare(check.Path, check.Version, pending, caller);
     }
 
-    /// <summary>Judges a check.</summary>
+    /// <summary>Validates a version check.</summary>
     public static TransactionRecord Prepare(string path, int version, PendingChanges pending, ICaller caller)
     {
         if (ZnodePath.Violation(path) is not null)
@@ -156,10 +156,10 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, Standing.U
     public override OperationResult Apply(in TransactionHeader header, TransactionRecord record, CommittedState state) => new(ErrorCode.Ok);
 }
 
-/// <summary>Several reads of one state; each succeeds or fails for itself, and none leaves a watch.</summary>
+/// <summary>Runs several reads against the same state. Each succeeds or fails independently, and none sets a watch.</summary>
 internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
 {
-    /// <summary>Bytes of data and names in one answer: a small request may name a large znode many thousand times.</summary>
+    /// <summary>The limit on data and names in one reply, in bytes. A small request can name a large znode thousands of times.</summary>
     public const int MaxReply = 64 << 20;
 
     /// <inheritdoc/>
@@ -181,7 +181,7 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
         return ErrorCode.Ok;
     }
 
-    /// <returns>About how many bytes were written, or more than there is room for.</returns>
+    /// <returns>The approximate size in bytes, which exceeds <c>room</c> if the result does not fit.</returns>
     private static long AnswerOne(in MultiOperation operation, CommittedState state, ICaller caller, long room, ref JuteWriter reply)
     {
         ErrorCode error = GetDataOperation.Find(operation.Path, state, caller, out Znode znode);

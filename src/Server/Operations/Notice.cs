@@ -3,17 +3,17 @@ namespace Coordination.Server.Operations;
 /// <summary>What a notice is about.</summary>
 internal enum NoticeKind
 {
-    /// <summary>A write goes beyond a quota.</summary>
+    /// <summary>A write exceeds a quota.</summary>
     QuotaExceeded,
 
-    /// <summary>The numbers of a parent's sequential children come to their end.</summary>
+    /// <summary>A parent's sequence counter is nearly exhausted.</summary>
     SequenceNearlyExhausted,
 
-    /// <summary>They have come to it: sequential creates are refused.</summary>
+    /// <summary>A parent's sequence counter is exhausted, so sequential creates are rejected.</summary>
     SequenceExhausted,
 }
 
-/// <summary>Something that whoever runs the server should know, found while a request was judged. The core has no logger.</summary>
-/// <param name="Kind">What it is about.</param>
-/// <param name="Text">In words.</param>
+/// <summary>A warning for the operator, raised during validation. It is passed as data because the core has no logger.</summary>
+/// <param name="Kind">The kind of warning.</param>
+/// <param name="Text">The message.</param>
 internal readonly record struct Notice(NoticeKind Kind, string Text);

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Every operation, registered once. To add one: a file beside this one, and a line here.</summary>
+/// <summary>Maps opcodes to operations. To add an operation, create its file in this folder and register it here.</summary>
 internal static class OperationTable
 {
     private const int Offset = 16;
@@ -41,7 +41,7 @@ internal static class OperationTable
         new ReconfigOperation(),
         new SaslOperation());
 
-    /// <summary>The operation of a code that a client sent, or null for one that does not exist.</summary>
+    /// <summary>Returns the operation for an opcode that a client sent, or null if the opcode is unknown.</summary>
     public static Operation? Find(OpCode code)
     {
         int index = (int)code + Offset;

@@ -4,13 +4,13 @@ using System.Text.Unicode;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Paths as they stand in a request, as text; what is no UTF-8 becomes U+FFFD, as everywhere. Not by the decoder of <see cref="Encoding"/>
-/// alone: it makes an array for every bad byte, and a hostile path may have a million of them.
+/// Decodes the UTF-8 paths in requests, replacing invalid bytes with U+FFFD. Invalid paths bypass <see cref="Encoding"/>, whose decoder
+/// allocates an array for every invalid byte. A malicious path can contain a million of them.
 /// </summary>
 internal static class PathText
 {
-    /// <summary>Decodes into room for as many characters as there are bytes.</summary>
-    /// <returns>How many characters there are.</returns>
+    /// <summary>Decodes a path into a buffer that holds at least one character per byte.</summary>
+    /// <returns>The number of characters written.</returns>
     public static int Decode(ReadOnlySpan<byte> path, Span<char> text)
     {
         Utf8.ToUtf16(path, text, out _, out int length);

@@ -3,22 +3,22 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// What the end of a session will have to list. A transaction longer than a frame could not be read back by Apache's server, which would
-/// then never start again; so the ephemeral that would make it too long is refused.
+/// Tracks the size of the paths that each session's closeSession transaction will list. Apache cannot read back a transaction that is
+/// longer than a frame, and would fail at every start. An ephemeral create that would exceed the limit is therefore rejected.
 /// </summary>
 internal sealed partial class PendingChanges
 {
     private readonly Dictionary<long, long> _ephemeralBytes = [];
     private readonly List<(long Owner, long Size)> _undoBytes = [];
 
-    /// <summary>Bytes that the paths of one session's ephemerals may take in a transaction.</summary>
+    /// <summary>The limit on the encoded size of one session's ephemeral paths, in bytes.</summary>
     public long MaxEphemeralBytes { get; init; } = long.MaxValue;
 
-    /// <summary>Whether a session may own an ephemeral more.</summary>
+    /// <summary>Whether the session can own another ephemeral znode with this path.</summary>
     public bool HasRoomForEphemeral(long session, string path) =>
         _ephemeralBytes.GetValueOrDefault(session) + EntryRoom.SizeOf(path) <= MaxEphemeralBytes;
 
-    /// <summary>What was recovered counts too. The order of the sessions reaches nobody.</summary>
+    /// <summary>Counts the ephemerals that are already in the tree. The order of the sessions does not affect the result.</summary>
     private void CountEphemerals()
     {
         foreach (long session in _tree.Indexes.SessionsWithEphemerals())

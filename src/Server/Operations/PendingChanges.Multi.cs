@@ -2,7 +2,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>All or nothing for a multi, and the ephemerals of a session as they will be.</summary>
+/// <summary>Rolls back failed multis, and tracks each session's pending ephemerals.</summary>
 internal sealed partial class PendingChanges
 {
     private readonly Dictionary<long, LinkedList<PendingZnode>> _ephemerals = [];
@@ -10,7 +10,7 @@ internal sealed partial class PendingChanges
     private ulong _undoDigest;
     private bool _inMulti;
 
-    /// <summary>From here on every change can be taken back.</summary>
+    /// <summary>Starts recording changes so that they can be rolled back.</summary>
     public void BeginMulti()
     {
         _inMulti = true;
@@ -26,7 +26,7 @@ internal sealed partial class PendingChanges
         _undoBytes.Clear();
     }
 
-    /// <summary>Takes back the changes since <see cref="BeginMulti"/>, sequence numbers included.</summary>
+    /// <summary>Undoes the changes since <see cref="BeginMulti"/>, including sequence numbers.</summary>
     public void RollBackMulti()
     {
         for (int i = _undo.Count - 1; i >= 0; i--)
@@ -38,7 +38,7 @@ internal sealed partial class PendingChanges
             }
             else
             {
-                // The list of ephemerals holds on to the record until its proposal is applied.
+                // The list of ephemerals references the record until its proposal is applied, so mark it as absent.
                 undo.Record.Exists = false;
                 _records.Remove(undo.Record.Path);
             }
@@ -53,8 +53,8 @@ internal sealed partial class PendingChanges
     }
 
     /// <summary>
-    /// The ephemerals that a session will own: the committed ones that no proposal deletes, then the proposed ones, both in order of
-    /// creation.
+    /// Returns the ephemerals that a session will own: first the committed ones that no proposal deletes, then the proposed ones. Each
+    /// group is in creation order.
     /// </summary>
     public string[] EphemeralsOf(long session)
     {

@@ -4,8 +4,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// The tree as it will be once everything proposed is committed. Requests are judged against it, so that a second write need not wait for
-/// the first. It follows the same rules as <see cref="DataTree"/>; a record goes when the last proposal that touched it is applied.
+/// The tree as it will be once all proposals are committed. Requests are validated against it, so a write need not wait for the previous
+/// one. It follows the same rules as <see cref="DataTree"/>. A record is removed when its last proposal is applied.
 /// </summary>
 internal sealed partial class PendingChanges
 {
@@ -27,40 +27,40 @@ internal sealed partial class PendingChanges
         CountEphemerals();
     }
 
-    /// <summary>How writes are judged.</summary>
+    /// <summary>The settings for validating writes.</summary>
     public WriteRules Rules { get; }
 
-    /// <summary>The ensemble that this server leads; null for a server that is alone.</summary>
+    /// <summary>The ensemble that this server leads, or null for a standalone server.</summary>
     public ILedEnsemble? Ensemble { get; init; }
 
-    /// <summary>What the request under consideration may still take in the log.</summary>
+    /// <summary>The space left in the log entry of the request being validated.</summary>
     public required EntryRoom Room { get; init; }
 
-    /// <summary>What the quotas say to a write.</summary>
+    /// <summary>Checks a write against the quotas.</summary>
     public QuotaGuard Quotas { get; }
 
     /// <summary>Checks a write against the tree's memory limit.</summary>
     public GrowthGuard Growth { get; init; }
 
-    /// <summary>What the counters of parents say to a sequential create.</summary>
+    /// <summary>Checks a sequential create against its parent's sequence counter.</summary>
     public SequenceWatch Sequences { get; }
 
-    /// <summary>What was found while requests were judged; whoever takes it clears it.</summary>
+    /// <summary>The warnings raised during validation. The consumer must clear the list.</summary>
     public List<Notice> Notices { get; } = [];
 
-    /// <summary>The zxid that the request under consideration will get.</summary>
+    /// <summary>The zxid of the request being validated.</summary>
     public Zxid Zxid { get; private set; }
 
-    /// <summary>The time it will get.</summary>
+    /// <summary>The timestamp of the request being validated.</summary>
     public long Time { get; private set; }
 
-    /// <summary>The digest of the tree as it will be.</summary>
+    /// <summary>The tree digest after all pending changes.</summary>
     public ulong Digest { get; private set; }
 
-    /// <summary>Znodes that are going to change.</summary>
+    /// <summary>The number of znodes with pending changes.</summary>
     public int Count => _records.Count;
 
-    /// <summary>Sets what the next request will be stamped with.</summary>
+    /// <summary>Starts the validation of a request with this zxid and timestamp.</summary>
     public void Begin(Zxid zxid, long time)
     {
         Zxid = zxid;
@@ -69,7 +69,7 @@ internal sealed partial class PendingChanges
         Growth.Begin(zxid);
     }
 
-    /// <summary>What a path will hold.</summary>
+    /// <summary>Returns the state of a path, including pending changes.</summary>
     public ZnodeView Find(ReadOnlySpan<char> path)
     {
         if (path is "/")
@@ -80,7 +80,7 @@ internal sealed partial class PendingChanges
         return new ZnodeView(_tree, pending is null ? _tree.Find(path) : null, pending);
     }
 
-    /// <summary>Plans a create. The checks are behind us: the parent exists and the path is free.</summary>
+    /// <summary>Records a pending create. The caller has checked that the parent exists and the path is free.</summary>
     public void Create(string path, byte[]? data, Acl[] acl, long owner, int parentCversion)
     {
         PendingZnode parent = Change(Find(path.AsSpan(0, path.LastIndexOf('/'))));
@@ -102,7 +102,7 @@ internal sealed partial class PendingChanges
         }
     }
 
-    /// <summary>Plans a delete of a znode that exists.</summary>
+    /// <summary>Records a pending delete of an existing znode.</summary>
     public void Delete(string path)
     {
         PendingZnode parent = Change(Find(path.AsSpan(0, path.LastIndexOf('/'))));
@@ -120,7 +120,7 @@ internal sealed partial class PendingChanges
             AddEphemeralBytes(znode.Stat.EphemeralOwner, -EntryRoom.SizeOf(path));
     }
 
-    /// <summary>Plans new data for a znode that exists.</summary>
+    /// <summary>Records a pending data change of an existing znode.</summary>
     public void SetData(in ZnodeView view, byte[]? data, int version)
     {
         PendingZnode znode = Change(view);
@@ -129,7 +129,7 @@ internal sealed partial class PendingChanges
         Refresh(znode);
     }
 
-    /// <summary>Plans a new access list for a znode that exists.</summary>
+    /// <summary>Records a pending ACL change of an existing znode.</summary>
     public void SetAcl(in ZnodeView view, Acl[] acl, int version)
     {
         PendingZnode znode = Change(view);
@@ -138,7 +138,7 @@ internal sealed partial class PendingChanges
         Refresh(znode);
     }
 
-    /// <summary>A transaction has been applied: what nothing later has touched is the tree's again.</summary>
+    /// <summary>Removes the records whose last change is at or before this zxid, which the tree has now applied.</summary>
     public void Settle(Zxid zxid)
     {
         Growth.Settle(zxid);
@@ -170,7 +170,7 @@ internal sealed partial class PendingChanges
         return record;
     }
 
-    /// <summary>Puts a record under the present zxid before it changes, and remembers for a multi what it was.</summary>
+    /// <summary>Assigns a record to the current zxid before it changes. In a multi, also saves its state for rollback.</summary>
     private void Claim(PendingZnode record, long ephemeralOwner)
     {
         bool isNew = _records.TryAdd(record.Path, record);
@@ -187,6 +187,6 @@ internal sealed partial class PendingChanges
         Digest += record.Digest;
     }
 
-    /// <summary>A proposal touched a record; with an owner, it created an ephemeral there.</summary>
+    /// <summary>Notes that a proposal changed a record. The owner is set if the proposal created an ephemeral znode.</summary>
     private readonly record struct Touch(Zxid Zxid, PendingZnode Record, long EphemeralOwner);
 }

@@ -16,10 +16,10 @@ internal sealed class PendingZnode(string path)
     public Acl[] Acl = AclTable.OpenList;
     public uint Digest;
 
-    /// <summary>The last proposal that changed it. Once that is applied, the tree says the same.</summary>
+    /// <summary>The zxid of the last proposal that changed the record. Once it is applied, the tree matches the record.</summary>
     public Zxid LastChange;
 
-    /// <summary>Takes over everything but the path.</summary>
+    /// <summary>Copies every field except the path.</summary>
     public void CopyFrom(PendingZnode other)
     {
         Exists = other.Exists;
@@ -32,13 +32,13 @@ internal sealed class PendingZnode(string path)
     }
 }
 
-/// <summary>What a proposal finds at a path: a pending change, or else the committed znode.</summary>
+/// <summary>The state of a path during validation: its pending record if it has one, otherwise the committed znode.</summary>
 internal readonly struct ZnodeView(DataTree tree, Znode? committed, PendingZnode? pending)
 {
-    /// <summary>Whether there is, or will be, a znode.</summary>
+    /// <summary>Whether the znode exists after all pending changes.</summary>
     public bool Exists => pending?.Exists ?? committed is not null;
 
-    /// <summary>Its path as the tree keeps it.</summary>
+    /// <summary>The path in the tree's form, which is empty for the root.</summary>
     public string Path => pending?.Path ?? committed!.Value.Path;
 
     public PersistedStat Stat => pending?.Stat ?? committed!.Value.Stat;
@@ -49,7 +49,7 @@ internal readonly struct ZnodeView(DataTree tree, Znode? committed, PendingZnode
 
     public Acl[] Acl => pending?.Acl ?? tree.Acls.Get(committed!.Value.AclId);
 
-    /// <summary>The pending record, made from the committed znode if there is none.</summary>
+    /// <summary>Returns the pending record, or creates one from the committed znode.</summary>
     public PendingZnode ToPending()
     {
         if (pending is not null)

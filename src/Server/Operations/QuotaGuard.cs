@@ -3,24 +3,23 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Holds writes against the quota above them. A hard limit refuses where it is enforced; a soft one, and a hard one that is not, is
-/// reported, at most once a minute for each quota. As Apache's, it looks at usage that is committed, so writes that are sent together can
-/// overshoot.
+/// Checks writes against the nearest quota. An enforced hard limit rejects the write. Every exceeded limit is reported, at most once a
+/// minute per quota. As in Apache, only committed usage counts, so pipelined writes can exceed a limit.
 /// </summary>
 internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce, List<Notice> notices)
 {
     private const long ReportInterval = 60_000;
 
     /// <summary>Whether a znode may be created.</summary>
-    /// <param name="path">Its path.</param>
-    /// <param name="length">Bytes of its data.</param>
+    /// <param name="path">The znode's path.</param>
+    /// <param name="length">The data length in bytes.</param>
     /// <param name="now">The time of the transaction, in milliseconds.</param>
     public bool AllowsCreate(string path, int length, long now) => quotas.IsEmpty || Allows(path, length, 1, now);
 
     /// <summary>Whether the data of a znode may be replaced.</summary>
-    /// <param name="path">Its path.</param>
-    /// <param name="znode">The znode as it will be.</param>
-    /// <param name="length">Bytes of the new data.</param>
+    /// <param name="path">The znode's path.</param>
+    /// <param name="znode">The znode, including pending changes.</param>
+    /// <param name="length">The new data length in bytes.</param>
     /// <param name="now">The time of the transaction, in milliseconds.</param>
     public bool AllowsSet(string path, in ZnodeView znode, int length, long now) =>
         quotas.IsEmpty || Allows(path, length - znode.DataLength, 0, now);
@@ -40,7 +39,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce,
             && (bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit, now));
     }
 
-    /// <summary>A hard limit takes the place of a soft one beside it.</summary>
+    /// <summary>Checks one limit, and returns false if the write must be rejected. A hard limit overrides the soft limit.</summary>
     private bool IsWithin(Quota quota, string what, string limitName, long wanted, long softLimit, long? hardLimit, long now)
     {
         bool isHard = hardLimit > -1;

@@ -3,7 +3,6 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>One subtree with a quota.</summary>
-/// <param name="path">Its root.</param>
 internal sealed class Quota(string path)
 {
     /// <summary>The root of the subtree.</summary>
@@ -12,17 +11,17 @@ internal sealed class Quota(string path)
     /// <summary>The znode that holds the limits.</summary>
     public string LimitsPath { get; } = QuotaTable.LimitsOf(path);
 
-    /// <summary>The znode that holds what is used.</summary>
+    /// <summary>The znode that holds the usage.</summary>
     public string UsagePath { get; } = QuotaTable.UsageOf(path);
 
-    /// <summary>When it was last reported as exceeded, by the clock of transactions.</summary>
+    /// <summary>The transaction time at which the quota was last reported as exceeded.</summary>
     public long? ReportedAt { get; set; }
 }
 
 /// <summary>
-/// The quotas of a tree, and the usage that is kept up in their znodes. A znode <c>/zookeeper/quota/PATH/zookeeper_limits</c> puts a quota
-/// on PATH, whoever creates it; the znode <c>zookeeper_stats</c> beside it holds the usage. Of several quotas above a znode the nearest
-/// counts. Follows committed transactions only, so it is the same on every replica; changes of usage move no version, time or watch.
+/// Tracks a tree's quotas and updates their usage. Creating <c>/zookeeper/quota/PATH/zookeeper_limits</c> puts a quota on PATH, and its
+/// sibling <c>zookeeper_stats</c> holds the usage. Only the nearest quota above a znode applies. The table follows committed transactions
+/// only, so it is identical on every replica. A usage update changes no version or timestamp and fires no watch.
 /// </summary>
 internal sealed class QuotaTable
 {
@@ -38,7 +37,7 @@ internal sealed class QuotaTable
     private bool _isGathering;
     private long _walked;
 
-    /// <summary>Finds the quotas of a tree and counts their usage anew, as Apache's server does after it has read a snapshot.</summary>
+    /// <summary>Finds the quotas of a tree and recounts their usage, as Apache does after it loads a snapshot.</summary>
     public QuotaTable(DataTree tree)
     {
         _tree = tree;
@@ -57,14 +56,14 @@ internal sealed class QuotaTable
             CountTogether(_quotas.Keys);
     }
 
-    /// <summary>Znodes that were counted one by one because somebody created a znode for usage; to be set back by whoever looks.</summary>
+    /// <summary>The number of znodes visited to count usage, as when a usage znode is created. The consumer resets it.</summary>
     public long Walked
     {
         get => _walked;
         set => _walked = value;
     }
 
-    /// <summary>Whether there is no quota at all.</summary>
+    /// <summary>Whether the tree has no quotas.</summary>
     public bool IsEmpty => _quotas.Count == 0;
 
     /// <summary>The path of the znode with the limits of a subtree.</summary>
@@ -73,14 +72,14 @@ internal sealed class QuotaTable
     /// <summary>The path of the znode with the usage of a subtree.</summary>
     public static string UsageOf(string path) => Root + path + UsageName;
 
-    /// <summary>The quota that counts for a path: the nearest one at it or above.</summary>
+    /// <summary>Returns the quota that applies to a path: its own, or that of its nearest ancestor with a quota.</summary>
     public Quota? Find(ReadOnlySpan<char> path)
     {
         if (_quotas.Count == 0)
             return null;
 
-        // Down from the znode of all quotas, name by name, and not up through the path: a deep path has many ancestors, and each of
-        // their paths would be hashed from its beginning.
+        // Walk down from /zookeeper/quota one name at a time. Walking up the path would hash the full path of every ancestor, which is slow
+        // for a deep path.
         int nearest = 0;
         Znode? place = _tree.Find(Root);
         for (int end = 0; end < path.Length && place is { } here;)
@@ -97,12 +96,12 @@ internal sealed class QuotaTable
     }
 
     /// <summary>
-    /// From now on what usage has to be counted is gathered: a multi may create many znodes for usage, each above a million others, and
-    /// has to be applied in one go.
+    /// Defers usage counting until the multi ends. A multi is applied without interruption, and can create many usage znodes that each
+    /// cover a million znodes.
     /// </summary>
     public void BeginMulti() => _isGathering = true;
 
-    /// <summary>Counts what was gathered, each znode once.</summary>
+    /// <summary>Counts the deferred subtrees, visiting each znode once.</summary>
     public void EndMulti()
     {
         _isGathering = false;
@@ -113,7 +112,7 @@ internal sealed class QuotaTable
         _uncounted.Clear();
     }
 
-    /// <summary>A znode was created.</summary>
+    /// <summary>Updates quotas and usage after a znode is created.</summary>
     public void Created(string path, int length)
     {
         if (path.StartsWith(Below, StringComparison.Ordinal))
@@ -128,7 +127,7 @@ internal sealed class QuotaTable
             Change(path, length, 1);
     }
 
-    /// <summary>A znode was deleted.</summary>
+    /// <summary>Updates quotas and usage after a znode is deleted.</summary>
     public void Deleted(string path, int length)
     {
         if (_quotas.Count == 0)
@@ -139,19 +138,19 @@ internal sealed class QuotaTable
         Change(path, -length, -1);
     }
 
-    /// <summary>The data of a znode was replaced.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="difference">By how many bytes it grew.</param>
+    /// <summary>Updates the usage after a znode's data is replaced.</summary>
+    /// <param name="path">The znode's path.</param>
+    /// <param name="difference">The change in data length, in bytes.</param>
     public void DataSet(string path, int difference)
     {
-        // What somebody writes over it stands, as if it had been counted before.
+        // A write to a usage znode cancels its deferred count, because the write would have overwritten an immediate count.
         if (_uncounted.Count > 0 && path.StartsWith(Below, StringComparison.Ordinal) && LimitedBy(path, UsageName) is { } counted)
             _uncounted.Remove(counted);
         if (_quotas.Count > 0)
             Change(path, difference, 0);
     }
 
-    /// <summary>The subtree that a znode below /zookeeper/quota speaks of. The root of the tree cannot have a quota.</summary>
+    /// <summary>Returns the subtree that a znode under /zookeeper/quota refers to, or null. The root cannot have a quota.</summary>
     private static string? LimitedBy(string path, string name) =>
         path.EndsWith(name, StringComparison.Ordinal) && path.Length > Root.Length + name.Length ? path[Root.Length..^name.Length] : null;
 
@@ -178,7 +177,7 @@ internal sealed class QuotaTable
         Write(path, usage);
     }
 
-    /// <summary>Subtrees within others first: what is counted once is not walked again.</summary>
+    /// <summary>Counts inner subtrees first, so that outer subtrees reuse their totals.</summary>
     private void CountTogether(IEnumerable<string> subtrees)
     {
         string[] paths = [.. subtrees];

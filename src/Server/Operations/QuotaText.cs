@@ -5,35 +5,35 @@ using System.Text;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Limits or usage of a quota, as its znodes hold them: <c>count=4,bytes=20</c>, and behind a second equals sign, which hides them from
-/// readers before 3.5, <c>;key=value</c> for everything else. A key that is missing stands for -1: no limit.
+/// The limits or usage stored in a quota znode, such as <c>count=4,bytes=20</c>. Other values follow as <c>;key=value</c> after an extra
+/// equals sign, which hides them from readers older than 3.5. A missing key means -1, or no limit.
 /// </summary>
 internal struct QuotaText
 {
-    /// <summary>A text as clients write it is short. What is longer is not read: it would be parsed at every write under the quota.</summary>
+    /// <summary>Longer text is ignored, because it is parsed on every write under the quota. Clients write much shorter text.</summary>
     private const int MaxLength = 1024;
 
     private SortedDictionary<string, long>? _others;
 
-    /// <summary>The text without any key.</summary>
+    /// <summary>Creates a value with no keys set.</summary>
     public QuotaText()
     {
     }
 
-    /// <summary>Znodes, the root of the subtree among them.</summary>
+    /// <summary>The number of znodes, including the root of the subtree.</summary>
     public long Count { get; set; } = -1;
 
-    /// <summary>Bytes of data.</summary>
+    /// <summary>The total data size in bytes.</summary>
     public long Bytes { get; set; } = -1;
 
-    /// <summary>Znodes beyond which creates are refused.</summary>
+    /// <summary>The znode count above which creates are rejected.</summary>
     public long? CountHardLimit { get; private set; }
 
-    /// <summary>Bytes beyond which writes are refused.</summary>
+    /// <summary>The data size in bytes above which writes are rejected.</summary>
     public long? ByteHardLimit { get; private set; }
 
     /// <summary>
-    /// Reads a text. A pair that makes no sense counts as missing: Apache's server fails the write, or ends, where anybody may write it.
+    /// Parses quota text. Clients can write any text, so a malformed pair counts as missing. Apache fails the write or exits.
     /// </summary>
     public static QuotaText Read(ReadOnlySpan<byte> text)
     {
@@ -52,7 +52,7 @@ internal struct QuotaText
         return read;
     }
 
-    /// <summary>The text of these values.</summary>
+    /// <summary>Formats the values as UTF-8 quota text.</summary>
     public readonly byte[] ToBytes()
     {
         if (_others is not null || CountHardLimit is not null || ByteHardLimit is not null)

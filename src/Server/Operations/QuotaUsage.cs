@@ -2,15 +2,15 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>What a subtree takes up.</summary>
-/// <param name="Count">Znodes, its root among them.</param>
-/// <param name="Bytes">Bytes of data.</param>
+/// <summary>The size of a subtree.</summary>
+/// <param name="Count">The number of znodes, including the root.</param>
+/// <param name="Bytes">The total data size in bytes.</param>
 internal readonly record struct QuotaUsage(long Count, long Bytes)
 {
-    /// <summary>Adds up a subtree.</summary>
-    /// <param name="top">Its root.</param>
-    /// <param name="known">Subtrees that are added up already; null for none.</param>
-    /// <param name="walked">Grows by the steps that it took.</param>
+    /// <summary>Measures a subtree.</summary>
+    /// <param name="top">The root of the subtree.</param>
+    /// <param name="known">The subtrees that are already measured, or null for none.</param>
+    /// <param name="walked">Incremented for each znode visited.</param>
     public static QuotaUsage Measure(Znode top, Dictionary<Znode, QuotaUsage>? known, ref long walked)
     {
         long count = 0;
@@ -35,7 +35,7 @@ internal readonly record struct QuotaUsage(long Count, long Bytes)
         return new QuotaUsage(count, bytes);
     }
 
-    /// <summary>A znode and everything below it.</summary>
+    /// <summary>Enumerates a znode and all its descendants.</summary>
     public static IEnumerable<Znode> Descend(Znode top)
     {
         Walk walk = new(top);
@@ -44,7 +44,7 @@ internal readonly record struct QuotaUsage(long Count, long Bytes)
         while (walk.MoveNext());
     }
 
-    /// <summary>Without recursion: a tree may be deeper than a stack.</summary>
+    /// <summary>Traverses a subtree without recursion, because a deep tree would overflow the stack.</summary>
     private struct Walk(Znode top)
     {
         private int _depth;

@@ -5,16 +5,16 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Changes the members of an ensemble, in the order of Apache's checks. What is logged is a set of <c>/zookeeper/config</c> to the text of
-/// the new configuration, whose version is the zxid of the transaction. A server that stands alone has no members: it answers that the
-/// feature is switched off, or, where it is on, that it does not do it.
+/// Changes the members of an ensemble. The checks run in Apache's order. The transaction sets <c>/zookeeper/config</c> to the new
+/// configuration, whose version is the transaction's zxid. A standalone server has no members, so it returns ReconfigDisabled, or
+/// Unimplemented if reconfiguration is enabled.
 /// </summary>
 internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
 {
-    /// <summary>The znode that shows the configuration.</summary>
+    /// <summary>The znode that holds the configuration.</summary>
     public const string ConfigPath = "/zookeeper/config";
 
-    /// <summary>The version of the znode after every change: whoever sets it may not demand one.</summary>
+    /// <summary>The znode's version after every reconfiguration. It is the wildcard, so a write cannot be conditional on it.</summary>
     public const int ConfigVersion = -1;
 
     private const long AnyVersion = -1;
@@ -64,7 +64,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         result.Stat.Write(ref reply);
     }
 
-    /// <summary>The configuration that a transaction proposes; null for every other one.</summary>
+    /// <summary>Returns the configuration that a reconfig transaction proposes, or null for any other transaction.</summary>
     public static QuorumConfiguration? Find(in Transaction transaction)
     {
         if (transaction.Record is not SetDataTransaction { Type: OpCode.Reconfig, Data: { } text })
@@ -73,7 +73,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         return QuorumConfiguration.Parse(Encoding.UTF8.GetString(text));
     }
 
-    /// <summary>The configuration that a tree shows; null if it shows none.</summary>
+    /// <summary>Returns the configuration stored in a tree, or null if it is missing or invalid.</summary>
     public static QuorumConfiguration? Shown(DataTree tree)
     {
         try
@@ -82,7 +82,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         }
         catch (QuorumConfigurationException)
         {
-            // Whoever is allowed to may have written anything.
+            // A client with write permission can store arbitrary data in the znode.
             return null;
         }
     }
@@ -93,7 +93,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         {
             QuorumConfiguration next = QuorumReconfiguration.Apply(current, request, pending.Zxid.Value);
 
-            // What is logged is text, in which escapes count. Once it is there, nobody could follow a leader that has it.
+            // The log stores text, whose parser interprets escapes. If that text did not parse, no member could follow this leader.
             _ = QuorumConfiguration.Parse(next.ToString());
             int voters = next.Members.Count(static member => member.IsParticipant);
             return voters < pending.Rules.MinVoters || voters > pending.Rules.MaxVoters ? null : next;

@@ -3,26 +3,25 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Tells in time of parents whose numbers run out, once of each: the remedy, a new parent, takes planning.</summary>
+/// <summary>Warns once per parent before its sequence counter runs out, because moving to a new parent takes planning.</summary>
 internal sealed class SequenceWatch(List<Notice> notices)
 {
-    /// <summary>Numbers that are left when a parent is first reported.</summary>
+    /// <summary>The number of sequence numbers left when a parent is first reported.</summary>
     public const int NearExhaustion = 10_000_000;
 
-    /// <summary>Parents remembered. Beyond that they are forgotten all, and may be told of again.</summary>
+    /// <summary>The limit on remembered warnings. When it is reached, all are forgotten and may be reported again.</summary>
     private const int MaxRemembered = 1000;
 
     private readonly HashSet<(string Path, long Czxid, NoticeKind Kind)> _told = [];
 
-    /// <summary>Whether a parent has a number left; where few are left, that is told.</summary>
-    /// <param name="parent">The parent.</param>
+    /// <summary>Whether a parent has a sequence number left. Adds a notice if few or none remain.</summary>
     public bool HasNumber(in ZnodeView parent)
     {
         int next = parent.Stat.Cversion;
         if (next is >= 0 and < int.MaxValue - NearExhaustion)
             return true;
 
-        // The number would repeat from here on, or go negative, and two contenders with one number are worse than none.
+        // Further numbers would repeat or be negative. Failing the create is safer than giving two waiters the same number.
         bool exhausted = next is int.MaxValue or < 0;
         Tell(parent.Path, parent.Stat.Czxid, exhausted ? NoticeKind.SequenceExhausted : NoticeKind.SequenceNearlyExhausted, int.MaxValue - next);
         return !exhausted;

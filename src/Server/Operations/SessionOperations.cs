@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>A session begins. Only a handshake asks for one; as a request of a client it does not exist.</summary>
+/// <summary>Creates a session. Only a handshake triggers it: clients cannot send it as a request.</summary>
 internal sealed class CreateSessionOperation() : WriteOperation(OpCode.CreateSession, Standing.Unknown)
 {
     /// <inheritdoc/>
@@ -17,21 +17,21 @@ internal sealed class CreateSessionOperation() : WriteOperation(OpCode.CreateSes
     }
 }
 
-/// <summary>A session ends: by its client, by its timeout, or by somebody's order. Its ephemerals go under the same zxid.</summary>
+/// <summary>Closes a session at its client's request, on expiry or on command, and deletes its ephemerals under the same zxid.</summary>
 internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSession)
 {
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller) =>
         Prepare(caller.SessionId, pending);
 
-    /// <summary>Plans the end of a session.</summary>
+    /// <summary>Records the pending deletion of a session's ephemerals, and returns the closeSession record.</summary>
     public static TransactionRecord Prepare(long session, PendingChanges pending)
     {
         string[] paths = pending.EphemeralsOf(session);
         foreach (string path in paths)
             pending.Delete(path);
 
-        // The list is for readers of the log only: whatever it leaves out goes with its session when the transaction is applied.
+        // The list may be truncated, because only log readers need it. Applying the transaction also deletes unlisted ephemerals.
         int listed = 0;
         while (listed < paths.Length && pending.Room.TakePath(paths[listed]))
             listed++;
@@ -45,14 +45,14 @@ internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSessi
         foreach (string path in ((CloseSessionTransaction)record).Paths ?? [])
             DeleteOperation.Remove(path, header.Zxid, state);
 
-        // Logs of old servers list no paths; and what such a list misses must not stay behind either.
+        // Delete any remaining ephemerals: old servers log no paths, and a list can be incomplete.
         while (state.Tree.Indexes.EphemeralsOf(header.SessionId).First is { } place)
             DeleteOperation.Remove(place.Path, header.Zxid, state);
         return new OperationResult(ErrorCode.Ok);
     }
 }
 
-/// <summary>A request that failed: it took a zxid and changes nothing.</summary>
+/// <summary>Applies a failed request, which consumes a zxid and changes nothing.</summary>
 internal sealed class ErrorOperation() : WriteOperation(OpCode.Error, Standing.Unknown)
 {
     /// <inheritdoc/>

@@ -2,23 +2,23 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>What precedes the record of every transaction.</summary>
-/// <param name="SessionId">The session that asked for it; 0 for the server's own.</param>
+/// <summary>The header that precedes every transaction record.</summary>
+/// <param name="SessionId">The requesting session, or 0 for the server's own transactions.</param>
 /// <param name="Cxid">The client's number for the request.</param>
 /// <param name="Zxid">The transaction's place in history.</param>
 /// <param name="Time">The leader's clock, milliseconds since the Unix epoch.</param>
 internal readonly record struct TransactionHeader(long SessionId, int Cxid, Zxid Zxid, long Time);
 
-/// <summary>What a write request became: decided, numbered, and the same on every replica.</summary>
-/// <param name="Header">Who, when, and its place in history.</param>
-/// <param name="Record">What changes.</param>
-/// <param name="Digest">The digest of the tree afterwards; null where the writer recorded none.</param>
+/// <summary>A validated write with its zxid. It is identical on every replica.</summary>
+/// <param name="Header">The session, zxid and time.</param>
+/// <param name="Record">The change.</param>
+/// <param name="Digest">The tree digest after the transaction, or null if the writer recorded none.</param>
 internal readonly record struct Transaction(TransactionHeader Header, TransactionRecord Record, ulong? Digest);
 
-/// <summary>What a transaction changes. Its fields are final: names complete, access lists expanded, versions absolute.</summary>
+/// <summary>The change that a transaction makes. Its fields are final: names are complete, ACLs expanded and versions absolute.</summary>
 internal abstract class TransactionRecord
 {
-    /// <summary>The type as it stands in the log.</summary>
+    /// <summary>The type code in the log.</summary>
     public abstract OpCode Type { get; }
 
     /// <summary>Writes the fields.</summary>
@@ -39,13 +39,13 @@ internal sealed class CreateTransaction(
 
     public Acl[] Acl { get; } = acl;
 
-    /// <summary>Whether the session of the header owns it.</summary>
+    /// <summary>Whether the session in the header owns the znode.</summary>
     public bool Ephemeral { get; } = ephemeral;
 
-    /// <summary>The parent's stored cversion afterwards; -1 for one more.</summary>
+    /// <summary>The parent's stored cversion after the create, or -1 to increment it.</summary>
     public int ParentCversion { get; } = parentCversion;
 
-    /// <summary>Milliseconds, for createTTL.</summary>
+    /// <summary>The TTL in milliseconds, for createTTL.</summary>
     public long TimeToLive { get; } = timeToLive;
 
     /// <inheritdoc/>
@@ -96,7 +96,7 @@ internal sealed class SetDataTransaction(OpCode type, string path, byte[]? data,
     }
 }
 
-/// <summary>An access list is replaced.</summary>
+/// <summary>An ACL is replaced.</summary>
 internal sealed class SetAclTransaction(string path, Acl[] acl, int version) : TransactionRecord
 {
     /// <inheritdoc/>
@@ -136,7 +136,7 @@ internal sealed class CheckTransaction(string path, int version) : TransactionRe
     }
 }
 
-/// <summary>A request failed: it takes a zxid and changes nothing.</summary>
+/// <summary>A failed request, which consumes a zxid and changes nothing.</summary>
 internal sealed class ErrorTransaction(ErrorCode code) : TransactionRecord
 {
     /// <inheritdoc/>
@@ -148,7 +148,7 @@ internal sealed class ErrorTransaction(ErrorCode code) : TransactionRecord
     public override void Write(ref JuteWriter writer) => writer.WriteInt32((int)Code);
 }
 
-/// <summary>A session begins.</summary>
+/// <summary>A session is created.</summary>
 internal sealed class CreateSessionTransaction(int timeoutMilliseconds) : TransactionRecord
 {
     /// <inheritdoc/>
@@ -160,7 +160,7 @@ internal sealed class CreateSessionTransaction(int timeoutMilliseconds) : Transa
     public override void Write(ref JuteWriter writer) => writer.WriteInt32(TimeoutMilliseconds);
 }
 
-/// <summary>A session ends, and its ephemerals with it.</summary>
+/// <summary>A session is closed, and its ephemerals are deleted.</summary>
 internal sealed class CloseSessionTransaction(string[]? paths) : TransactionRecord
 {
     /// <inheritdoc/>
@@ -185,7 +185,7 @@ internal sealed class MultiTransaction(IReadOnlyList<TransactionRecord> records)
 
     public IReadOnlyList<TransactionRecord> Records { get; } = records;
 
-    /// <summary>Whether nothing of it takes effect.</summary>
+    /// <summary>Whether a part is an error, in which case no part takes effect.</summary>
     public bool Failed { get; } = ContainsError(records);
 
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Transactions as Apache's log and its peers know them: header, record, and a digest where there is one.</summary>
+/// <summary>Reads and writes transactions in Apache's log and quorum format: a header, a record and an optional digest.</summary>
 internal static class TransactionCodec
 {
     private const int DigestSize = sizeof(int) + sizeof(long);
@@ -27,7 +27,7 @@ internal static class TransactionCodec
 
     /// <summary>Reads a transaction.</summary>
     /// <param name="entry">One entry of a log.</param>
-    /// <exception cref="JuteFormatException">The bytes are no transaction.</exception>
+    /// <exception cref="JuteFormatException">The bytes are not a valid transaction.</exception>
     public static Transaction Read(ReadOnlySpan<byte> entry)
     {
         var reader = new JuteReader(entry);
@@ -62,14 +62,14 @@ internal static class TransactionCodec
     };
 
     /// <summary>
-    /// Servers before 3.6, and later ones with <c>closeSessionTxn.enabled=false</c>, name no paths. The latter have a digest all the same. Its version may
-    /// be any, for what others name they take for a digest, and log its beginning. So 12 bytes are one, unless they are a single path of four letters.
+    /// Whether a closeSession record lists paths. Servers before 3.6 list none. Later ones with <c>closeSessionTxn.enabled=false</c> log
+    /// only a digest, of any version, because they misread a path list as one. So 12 bytes are a digest unless they encode one 4-byte path.
     /// </summary>
     private static bool HasPaths(JuteReader reader) => reader.Remaining == DigestSize
         ? reader.ReadInt32() == 1 && reader.ReadInt32() == 4
         : reader.Remaining > 0;
 
-    /// <summary>Servers before 3.4 recorded no cversion of the parent; then the record ends early.</summary>
+    /// <summary>Reads a create record. Servers before 3.4 did not log the parent's cversion, so their records end early.</summary>
     private static CreateTransaction ReadCreate(OpCode type, ref JuteReader reader)
     {
         string path = Path(ref reader);
@@ -99,7 +99,7 @@ internal static class TransactionCodec
     private static string Path(ref JuteReader reader) =>
         reader.ReadString() ?? throw Invalid(reader.Position, "a transaction has no path");
 
-    // Logs of old servers may hold a null list; it means what the open one means.
+    // Logs of old servers can contain a null ACL, which is equivalent to the open ACL.
     private static Acl[] AclOf(ref JuteReader reader) => reader.ReadAcls() is { Length: > 0 } list ? list : AclTable.OpenList;
 
     private static JuteFormatException Invalid(int offset, string detail) => new(JuteError.InvalidValue, offset, $"At byte {offset}: {detail}.");

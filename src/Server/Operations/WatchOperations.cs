@@ -5,8 +5,8 @@ using Coordination.Server.Watches;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Leaves a persistent or recursive watch. The znode need not exist; one that does must be readable by whoever wants to watch it. What
-/// becomes readable or not later on is looked at with each event.
+/// Adds a persistent or recursive watch. The znode need not exist, but if it does, the caller must be allowed to read it. Permissions are
+/// checked again for each event, because ACLs can change.
 /// </summary>
 internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
 {
@@ -34,7 +34,7 @@ internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
     }
 }
 
-/// <summary>Asks whether the connection holds a watch.</summary>
+/// <summary>Checks whether the connection has a watch.</summary>
 internal sealed class CheckWatchesOperation() : ReadOperation(OpCode.CheckWatches)
 {
     /// <inheritdoc/>
@@ -44,7 +44,7 @@ internal sealed class CheckWatchesOperation() : ReadOperation(OpCode.CheckWatche
         return ToError(state.Watches!.Contains(caller.Watcher, check.Path, check.Type));
     }
 
-    /// <summary>The answer to "were there any", where null means that the type does not exist.</summary>
+    /// <summary>Converts the result of a watch lookup to an error code. Null means that the watch type is invalid.</summary>
     public static ErrorCode ToError(bool? found) => found switch
     {
         true => ErrorCode.Ok,
@@ -65,9 +65,9 @@ internal sealed class RemoveWatchesOperation() : ReadOperation(OpCode.RemoveWatc
 }
 
 /// <summary>
-/// Re-establishes watches after a reconnect: what happened since the zxid that the client saw last is told at once, ahead of the reply;
-/// for the rest a watch is left. Persistent watches learn nothing of what they missed. An event that the connection may not see any more is
-/// used up in silence, as it is when a watch fires.
+/// Restores watches after a reconnect. A watch whose znode changed after the client's last zxid fires before the reply, and the others are
+/// registered. Persistent watches do not receive missed events. If the connection may no longer read the znode, the watch is consumed
+/// without an event, as when it fires normally.
 /// </summary>
 internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
 {
@@ -81,7 +81,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
     {
         SetWatches2 set = Read(ref request);
 
-        // All of them or none: whoever gets this error knows that no watch stands.
+        // Check the limit for all watches first, so that this error means that none was registered.
         long wanted = Cost(set.Data) + Cost(set.Exist) + Cost(set.Child) + (2 * Cost(set.Persistent)) + Cost(set.PersistentRecursive);
         if (!state.Watches!.HasRoom(caller.Watcher, wanted))
             return ErrorCode.BadArguments;
@@ -104,7 +104,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         return cost;
     }
 
-    /// <returns>False for a null list: as at Apache, the lists before it count, and those after it do not.</returns>
+    /// <returns>False for a null list. As in Apache, earlier lists take effect and later lists are skipped.</returns>
     private static bool ForEach(IReadOnlyList<string>? paths, Action<string> leave)
     {
         for (int i = 0; i < Count(paths); i++)
