@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Access lists, each stored once and counted by the znodes that use it. Ids are as in Apache's snapshots: -1 is "everybody may do
-/// everything" and stands in no table, the others count from 1 and are never used twice.
+/// Stores each distinct ACL once, with a count of the znodes that use it. Ids match Apache's snapshots: -1 is the open ACL, which is not
+/// stored in the table. Other ids start at 1 and are never reused.
 /// </summary>
 internal sealed class AclTable
 {
@@ -15,8 +15,8 @@ internal sealed class AclTable
     /// <summary>world:anyone with all permissions.</summary>
     public static readonly Acl[] OpenList = [new(Permissions.All, "world", "anyone")];
 
-    // A znode of a damaged or fuzzy snapshot may name an id that no table holds; nobody may do anything until a replayed
-    // transaction sets the list again. Granting access instead would open what somebody had closed.
+    // A znode in a damaged or fuzzy snapshot can refer to an unknown id. Deny all access until a replayed transaction sets its ACL again,
+    // because granting access could expose a protected znode.
     private static readonly Acl[] NobodyList = [new(Permissions.None, "world", "anyone")];
 
     // Approximate sizes of the objects: a list with its two dictionary entries, and an entry with its two strings.
@@ -27,7 +27,7 @@ internal sealed class AclTable
     private readonly Dictionary<AclKey, long> _ids = [];
     private long _lastId;
 
-    /// <summary>Lists in the table, the open one not counted.</summary>
+    /// <summary>The number of ACLs in the table, excluding the open ACL.</summary>
     public int Count => _byId.Count;
 
     /// <summary>The memory that the lists in the table need.</summary>
@@ -36,7 +36,7 @@ internal sealed class AclTable
     /// <summary>What acquiring a list would add to <see cref="MemoryBytes"/>.</summary>
     public long GrowthBy(Acl[] list) => IsOpen(list) || _ids.ContainsKey(new AclKey(list)) ? 0 : MemoryOf(list);
 
-    /// <summary>The list of an id.</summary>
+    /// <summary>Returns the ACL with this id, or one that denies all access if the id is unknown.</summary>
     public Acl[] Get(long id)
     {
         if (id == OpenId)
@@ -45,7 +45,7 @@ internal sealed class AclTable
         return _byId.TryGetValue(id, out Entry? entry) && entry.List is not null ? entry.List : NobodyList;
     }
 
-    /// <summary>Counts one more user of a list and returns its id.</summary>
+    /// <summary>Adds a reference to an ACL and returns its id.</summary>
     public long Acquire(Acl[] list)
     {
         if (IsOpen(list))
@@ -63,7 +63,7 @@ internal sealed class AclTable
         return id;
     }
 
-    /// <summary>Counts one more user of an id that a snapshot names.</summary>
+    /// <summary>Adds a reference to an id that was read from a snapshot.</summary>
     public void AcquireId(long id)
     {
         if (id == OpenId)
@@ -75,7 +75,7 @@ internal sealed class AclTable
         entry.Users++;
     }
 
-    /// <summary>Counts one user less; a list without users is forgotten.</summary>
+    /// <summary>Releases a reference, and removes the ACL when none remains.</summary>
     public void Release(long id)
     {
         if (id == OpenId || !_byId.TryGetValue(id, out Entry? entry) || --entry.Users > 0)
@@ -84,7 +84,7 @@ internal sealed class AclTable
         Forget(id, entry);
     }
 
-    /// <summary>Puts an entry of a snapshot's table in place.</summary>
+    /// <summary>Adds an entry from a snapshot's ACL table.</summary>
     public void Restore(long id, Acl[] list)
     {
         _lastId = Math.Max(_lastId, id);
@@ -93,7 +93,7 @@ internal sealed class AclTable
         MemoryBytes += MemoryOf(list);
     }
 
-    /// <summary>Forgets the lists that no znode of a loaded snapshot uses.</summary>
+    /// <summary>Removes the ACLs that no znode of the loaded snapshot uses.</summary>
     public void RemoveUnused()
     {
         foreach (KeyValuePair<long, Acl[]> entry in Entries())
@@ -136,7 +136,7 @@ internal sealed class AclTable
         public int Users { get; set; }
     }
 
-    /// <summary>An access list compared by its entries in order.</summary>
+    /// <summary>A dictionary key that compares ACLs entry by entry, in order.</summary>
     private readonly struct AclKey(Acl[] list) : IEquatable<AclKey>
     {
         private readonly Acl[] _list = list;

@@ -5,30 +5,30 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Names and data of znodes, one behind the other in blocks. An array for each znode would have the collector move them all, a pause that
-/// grows with the rate of creates; a block is moved as one, and what refers to it is a number.
+/// Stores znode names and data back to back in large blocks. With one array per znode, garbage collection pauses would grow with the rate
+/// of creates. The collector moves a block as one object, and znodes refer to it by number.
 /// </summary>
 /// <remarks>
-/// What was written into a block is never written over: snapshots and requests hold on to it. A block goes as a whole, when nothing in it
-/// is of use any more; and when less than half of it is, the rest is copied to where new content goes. So never much more than twice the
-/// live bytes are held, and each byte freed costs at most one copied.
+/// Bytes in a block are never overwritten, because snapshots and requests reference them. When at most half of a block is live, its live
+/// entries are copied to the open block and the whole block is released. Memory use therefore stays within about twice the live bytes, and
+/// freeing a byte copies at most one byte.
 /// <para>
-/// A tree that is large for its heap saves memory instead of time. It holds at most a third more than its live bytes, and pins no more
-/// blocks, because the collector cannot close the gaps between pinned ones.
+/// A tree that is large for its heap uses dense mode, which saves memory instead of time. It holds at most a third more than its live
+/// bytes, and pins no new blocks, because the collector cannot close the gaps between pinned ones.
 /// </para>
 /// </remarks>
-/// <param name="znodes">Where the contents are referred to from; whoever moves one says so there.</param>
-/// <param name="denseFrom">The held bytes from which memory is saved; null for a sixteenth of the heap limit.</param>
+/// <param name="znodes">The records that refer to the contents. Moving an entry updates its record.</param>
+/// <param name="denseFrom">The held bytes at which dense mode starts, or null for a sixteenth of the heap limit.</param>
 internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = null)
 {
-    /// <summary>Bytes before each entry: the slot it belongs to, and its size.</summary>
+    /// <summary>The size of an entry's header, which holds its slot and its size.</summary>
     public const int HeaderSize = 2 * sizeof(int);
 
     private const int SmallestBlock = 4 << 10;
     private const int LargestBlock = 64 << 10;
 
-    // A full block of values from this size on lies where the collector never moves it: to move many megabytes that all survive takes a pause
-    // of 10-30 ms. Small values fill blocks too slowly for that, and memory that is not moved comes back later.
+    // A full-size block opened for an entry of at least this size is pinned, because moving many megabytes of live data pauses the process
+    // for 10-30 ms. Small entries fill blocks too slowly to cause that, and pinned memory is reclaimed later.
     private const int UnmovedEntry = 512;
 
     private static readonly long DefaultDenseFrom = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
@@ -39,13 +39,13 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     private int _free;
     private int _open;
 
-    // Changes only between operations: the room that BlockFor leaves for a cleaning depends on it.
+    // Must not change during an operation: the space that BlockFor reserves for compaction depends on it.
     private bool _isDense;
 
-    /// <summary>Bytes of all blocks.</summary>
+    /// <summary>The total size of all blocks.</summary>
     public long HeldBytes { get; private set; }
 
-    /// <summary>Bytes of what is in use, with its headers.</summary>
+    /// <summary>The size of all live entries, including their headers.</summary>
     public long LiveBytes { get; private set; }
 
     /// <summary>The last element of the path; empty for the root.</summary>
@@ -57,11 +57,11 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         ? default
         : new ZnodeData(_blocks[content.Block].Bytes, content.Offset + HeaderSize + content.NameSize, content.DataSize);
 
-    /// <summary>Puts name and data into the content of a slot that has none.</summary>
+    /// <summary>Stores the name and data of a slot that has no content yet.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="name">The last element of the path.</param>
     /// <param name="data">The data; copied.</param>
-    /// <param name="hasData">No data and empty data are different things.</param>
+    /// <param name="hasData">False for null data, which differs from empty data.</param>
     public void Add(int slot, ReadOnlySpan<char> name, ReadOnlySpan<byte> data, bool hasData)
     {
         _isDense = HeldBytes >= _denseFrom;
@@ -75,12 +75,12 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     /// <summary>Replaces the data in the content of a slot.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="data">The data; copied.</param>
-    /// <param name="hasData">No data and empty data are different things.</param>
+    /// <param name="hasData">False for null data, which differs from empty data.</param>
     public void Replace(int slot, ReadOnlySpan<byte> data, bool hasData)
     {
         _isDense = HeldBytes >= _denseFrom;
 
-        // First the room: to make it, the present content may be moved.
+        // Find space before reading the old content, because making space can move it.
         int nameSize = znodes[slot].Content.NameSize;
         int size = nameSize + data.Length;
         int block = BlockFor(size);
@@ -91,7 +91,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         Release(old);
     }
 
-    /// <summary>A content is of no use any more; no slot may refer to it by now.</summary>
+    /// <summary>Releases an entry. No slot may still refer to it.</summary>
     public void Release(in ZnodeContent content)
     {
         int size = HeaderSize + content.Size;
@@ -100,7 +100,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         CleanIfWorthwhile(content.Block);
     }
 
-    /// <summary>A block with room for one entry.</summary>
+    /// <summary>Returns a block with enough free space for an entry of this size.</summary>
     private int BlockFor(int size)
     {
         int length = HeaderSize + size;
@@ -111,7 +111,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         if (full != 0 && length <= _blocks[full].Bytes.Length - _blocks[full].Used)
             return full;
 
-        // What the cleaning of the full one may bring has to fit as well.
+        // The new block must also fit the live entries that compacting the full block may move into it.
         int before = full == 0 ? 0 : _blocks[full].Bytes.Length;
         int usual = Math.Clamp(before * 2, SmallestBlock, LargestBlock);
         _open = Open(usual >= length + CleanedUpTo(before) ? usual : LargestBlock, _isDense || length < UnmovedEntry);
@@ -120,7 +120,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         return _open;
     }
 
-    /// <summary>The live bytes up to which a block of this length is cleaned.</summary>
+    /// <summary>The largest number of live bytes at which a block of this length is compacted.</summary>
     private int CleanedUpTo(int length) => _isDense ? length / 4 * 3 : length / 2;
 
     private int Open(int length, bool isMoved)
@@ -136,7 +136,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         return number;
     }
 
-    /// <summary>The place of an entry in a block that has room for it.</summary>
+    /// <summary>Appends an entry to a block that has space for it, and returns the span for its name and data.</summary>
     private Span<byte> Append(int number, int slot, int size, int name)
     {
         ref Block block = ref _blocks[number];
@@ -176,14 +176,14 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         _free = number;
     }
 
-    /// <summary>Contents one behind the other.</summary>
+    /// <summary>A buffer of consecutive entries.</summary>
     private struct Block
     {
         public byte[] Bytes;
 
         public int Used;
 
-        /// <summary>Bytes of what is in use; in a number that has no block, the one that had none before.</summary>
+        /// <summary>The live bytes. For an unused block number, the next number in the free list.</summary>
         public int Live;
     }
 }

@@ -8,25 +8,25 @@ using ArmCrc32 = System.Runtime.Intrinsics.Arm.Crc32;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// CRC-32 (IEEE 802.3, as in zlib). Every change of a znode sums its whole data, so this is the dearest part of a large set: with the
-/// processor's carry-less multiplication or its own instruction where there is one, otherwise by tables, eight bytes a step.
+/// CRC-32 (IEEE 802.3, as in zlib). Every change to a znode checksums all of its data, which is the main cost of a large setData. Uses
+/// carry-less multiplication or the CRC instruction if the processor has one, and otherwise tables, eight bytes per step.
 /// </summary>
 internal static class Crc32
 {
     private const uint Polynomial = 0xEDB88320;
 
-    // Below this the last 16 bytes, which go through the tables again, cost as much as was saved.
+    // Folding does not pay off for shorter input, because its 16-byte result must still go through the tables.
     private const int WorthFolding = 48;
 
-    // x^(512+32), x^(512-32) and x^(128+32), x^(128-32) modulo the polynomial, with reflected bits: what a 16-byte lane is multiplied by
-    // to stand 64 or 16 bytes further on.
+    // x^(512+32), x^(512-32) and x^(128+32), x^(128-32) modulo the polynomial, with reflected bits. Multiplying a 16-byte lane by these
+    // constants shifts it forward by 64 or 16 bytes.
     private static readonly Vector128<ulong> By64 = Vector128.Create(0x1_5444_2BD4UL, 0x1_C6E4_1596UL);
     private static readonly Vector128<ulong> By16 = Vector128.Create(0x1_7519_97D0UL, 0x0_CCAA_009EUL);
 
     private static readonly uint[] Tables = BuildTables();
 
     /// <summary>Continues a checksum.</summary>
-    /// <param name="crc">0 to begin with, otherwise what the last call returned.</param>
+    /// <param name="crc">The result of the previous call, or 0 to start.</param>
     /// <param name="bytes">The bytes that follow.</param>
     public static uint Append(uint crc, ReadOnlySpan<byte> bytes)
     {
@@ -40,7 +40,7 @@ internal static class Crc32
         return ~AppendByTables(state, bytes[folded..]);
     }
 
-    /// <summary>The same on every processor.</summary>
+    /// <summary>The portable implementation, which uses lookup tables.</summary>
     internal static uint AppendByTables(uint state, ReadOnlySpan<byte> bytes)
     {
         ReadOnlySpan<uint> tables = Tables;
@@ -61,7 +61,7 @@ internal static class Crc32
     }
 
     /// <summary>
-    /// Four lanes side by side, then one. What is left of them has the same remainder as all that went in, so the tables finish it.
+    /// Folds four lanes in parallel, then one. The 16-byte result has the same remainder as the input, so the tables finish it.
     /// </summary>
     private static uint Fold(uint state, ReadOnlySpan<Vector128<ulong>> blocks)
     {

@@ -3,13 +3,13 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>Znodes come and go, one by one or from a snapshot; and the snapshot that is being written.</summary>
+/// <summary>Adds, removes and enumerates znodes, and tracks the snapshot that is being written.</summary>
 internal sealed partial class DataTree
 {
     private string _lastParentPath = "";
     private int _lastParent;
 
-    /// <summary>All znodes, parents before their children, siblings in order of creation. The tree must not change meanwhile.</summary>
+    /// <summary>Enumerates all znodes, parents first and siblings in creation order. The tree must not change meanwhile.</summary>
     public IEnumerable<Znode> All()
     {
         for (int slot = _store.Root; slot != 0; slot = _store.Following(slot))
@@ -32,7 +32,7 @@ internal sealed partial class DataTree
         return count;
     }
 
-    /// <summary>The highest transaction that any znode bears a trace of.</summary>
+    /// <summary>Returns the highest zxid in the stat of any znode.</summary>
     public Zxid NewestTrace()
     {
         long newest = 0;
@@ -45,11 +45,11 @@ internal sealed partial class DataTree
         return new Zxid(newest);
     }
 
-    /// <summary>Puts a znode of a snapshot in place; its parent must be there.</summary>
+    /// <summary>Adds a znode from a snapshot. Its parent must already exist.</summary>
     /// <param name="path">The full path, empty for the root.</param>
-    /// <param name="znode">What it is.</param>
+    /// <param name="znode">The znode's metadata.</param>
     /// <param name="data">Its data; copied.</param>
-    /// <returns>False if the parent is missing or the path is taken or has no name.</returns>
+    /// <returns>False if the parent is missing, the path already exists or the name is empty.</returns>
     public bool Restore(ReadOnlySpan<char> path, in SnapshotZnode znode, ReadOnlySpan<byte> data)
     {
         NewZnode place = default;
@@ -65,8 +65,8 @@ internal sealed partial class DataTree
     public bool HasSnapshot => _snapshot is not null;
 
     /// <summary>
-    /// Begins a snapshot of the present state. One at a time: a snapshot holds on to the images of what changes until it is complete
-    /// or abandoned.
+    /// Starts a snapshot of the current state. Only one can be active, because a snapshot keeps images of changed znodes until it is
+    /// completed or abandoned.
     /// </summary>
     public TreeSnapshot BeginSnapshot(Zxid zxid, PersistedSession[] sessions)
     {
@@ -83,17 +83,17 @@ internal sealed partial class DataTree
             _snapshot = null;
     }
 
-    /// <summary>Where a znode is to stand; nothing of it for the root.</summary>
-    /// <param name="parent">The znode above.</param>
+    /// <summary>The position of a new znode. The default value represents the root.</summary>
+    /// <param name="parent">The parent's slot.</param>
     /// <param name="name">The last element of the path.</param>
-    /// <param name="pathLength">Characters of the full path.</param>
+    /// <param name="pathLength">The length of the full path in characters.</param>
     private readonly ref struct NewZnode(int parent, ReadOnlySpan<char> name, int pathLength)
     {
         public int Parent { get; } = parent;
 
         public ReadOnlySpan<char> Name { get; } = name;
 
-        /// <summary>Of parent and name; taken once, though it is looked for before it is added.</summary>
+        /// <summary>The hash of the parent and name, computed once for both the lookup and the insertion.</summary>
         public uint Hash { get; } = SlabHash.Of(parent, name);
 
         public int PathLength { get; } = pathLength;
@@ -127,7 +127,7 @@ internal sealed partial class DataTree
 
     private long SizeOf(int slot) => _store.PathLengthOf(slot) + _store[slot].Content.DataSize;
 
-    /// <summary>Snapshots bring the children of one parent one after the other.</summary>
+    /// <summary>Finds the position for a restored znode. Caches the parent, because snapshots list siblings consecutively.</summary>
     private bool FindFreePlace(ReadOnlySpan<char> path, out NewZnode place)
     {
         int slash = path.LastIndexOf('/');

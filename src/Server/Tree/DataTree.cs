@@ -4,8 +4,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// The znodes by path: committed state only, changed by nothing but transactions in zxid order. Every change is safe to repeat, because a
-/// snapshot of Apache's may hold the effects of transactions behind the one it is named after.
+/// The committed znodes, changed only by transactions in zxid order. Every change is safe to repeat, because an Apache snapshot can include
+/// the effects of transactions later than the zxid in its name.
 /// </summary>
 internal sealed partial class DataTree
 {
@@ -19,15 +19,15 @@ internal sealed partial class DataTree
     private TreeSnapshot? _snapshot;
     private int _snapshotNumber;
 
-    /// <summary>A tree without any znode, to be filled from a snapshot.</summary>
-    /// <param name="expected">About how many znodes will come; only room is made for them.</param>
+    /// <summary>Creates a tree without znodes, to be filled from a snapshot.</summary>
+    /// <param name="expected">The approximate number of znodes, used only to reserve capacity.</param>
     private DataTree(int expected)
     {
         Indexes = new NodeIndexes(_store);
         _store.Reserve(expected);
     }
 
-    /// <summary>A fresh tree: the root, /zookeeper, and below it quota and config.</summary>
+    /// <summary>Creates a new tree with the root, /zookeeper, /zookeeper/quota and /zookeeper/config.</summary>
     public DataTree()
         : this(expected: 0)
     {
@@ -38,19 +38,19 @@ internal sealed partial class DataTree
             reserved, "/zookeeper/config", Acls.Acquire([new(Permissions.Read, "world", "anyone")]), new PersistedStat { Aversion = -1 });
     }
 
-    /// <summary>The access lists that znodes refer to.</summary>
+    /// <summary>The ACLs that znodes refer to.</summary>
     public AclTable Acls { get; } = new();
 
-    /// <summary>Ephemerals, containers and times to live.</summary>
+    /// <summary>The indexes of ephemeral, container and TTL znodes.</summary>
     public NodeIndexes Indexes { get; }
 
     /// <summary>Number of znodes, the root counted once.</summary>
     public int Count => _store.Count;
 
-    /// <summary>The digest of the present state.</summary>
+    /// <summary>The digest of the current state.</summary>
     public ulong Digest { get; private set; }
 
-    /// <summary>Characters of paths and bytes of data, as Apache adds them up (its root is stored twice, the second time under "/").</summary>
+    /// <summary>Path characters plus data bytes, counted as in Apache, which stores the root a second time under "/".</summary>
     public long ApproximateDataSize { get; private set; } = 1;
 
     /// <summary>
@@ -64,10 +64,10 @@ internal sealed partial class DataTree
         RecordBytes + ContentBlocks.HeaderSize + (long)dataLength + CompactText.SizeOf(path.AsSpan(path.LastIndexOf('/') + 1));
 
     /// <summary>An empty tree for a loader.</summary>
-    /// <param name="expected">About how many znodes will come.</param>
+    /// <param name="expected">The approximate number of znodes.</param>
     public static DataTree CreateEmpty(int expected) => new(expected);
 
-    /// <summary>Finds a znode; the root under "/" and, as on Apache's server, under the empty string.</summary>
+    /// <summary>Finds a znode. As in Apache, both "/" and the empty string refer to the root.</summary>
     public Znode? Find(ReadOnlySpan<char> path) => Look(_store.Find(path));
 
     /// <summary>Finds a child by its name.</summary>
@@ -75,14 +75,14 @@ internal sealed partial class DataTree
 
     /// <summary>Creates a znode.</summary>
     /// <param name="path">The final path.</param>
-    /// <param name="data">The data; kept, not copied.</param>
-    /// <param name="acl">The access list.</param>
+    /// <param name="data">The data; copied.</param>
+    /// <param name="acl">The ACL.</param>
     /// <param name="owner">See <see cref="ZnodeOwner"/>.</param>
-    /// <param name="parentCversion">The parent's stored cversion afterwards; -1 for one more.</param>
+    /// <param name="parentCversion">The parent's stored cversion after the create, or -1 to increment it.</param>
     /// <param name="zxid">The transaction.</param>
     /// <param name="time">The transaction's time.</param>
-    /// <param name="znode">The new znode, or the one that is there.</param>
-    /// <returns>Ok, NoNode without a parent, NodeExists when there is one (its access list is that of the transaction then).</returns>
+    /// <param name="znode">The new znode, or the existing one.</param>
+    /// <returns>Ok, NoNode if the parent is missing, or NodeExists, in which case the existing znode's ACL is replaced.</returns>
     public ErrorCode Create(
         string path, byte[]? data, Acl[] acl, long owner, int parentCversion, Zxid zxid, long time, out Znode znode)
     {
@@ -106,18 +106,18 @@ internal sealed partial class DataTree
         return ErrorCode.Ok;
     }
 
-    /// <summary>Raises a parent's numbers for a create that is replayed over a znode that is there already.</summary>
+    /// <summary>Advances the parent's cversion and pzxid when a create is replayed over an existing znode.</summary>
     public void RaiseParent(string path, int parentCversion, Zxid zxid)
     {
         if (FindParent(path, out _) is var parent and not 0)
             ChangeParent(parent, zxid, created: true, parentCversion);
     }
 
-    /// <summary>Deletes a znode. The parent's pzxid moves even if the znode is absent.</summary>
+    /// <summary>Deletes a znode. The parent's pzxid advances even if the znode does not exist.</summary>
     /// <param name="path">The path.</param>
     /// <param name="zxid">The transaction.</param>
-    /// <param name="parent">The znode above.</param>
-    /// <returns>Whether there was one.</returns>
+    /// <param name="parent">The parent znode.</param>
+    /// <returns>Whether the znode existed.</returns>
     public bool Delete(string path, Zxid zxid, out Znode parent)
     {
         int above = FindParent(path, out ReadOnlySpan<char> name);
@@ -151,7 +151,7 @@ internal sealed partial class DataTree
         return Look(slot);
     }
 
-    /// <summary>Replaces data that the server keeps up itself, the usage of a quota: no version and no time moves.</summary>
+    /// <summary>Replaces data that the server maintains, such as quota usage, without changing the version or timestamps.</summary>
     public void Overwrite(Znode znode, byte[] data)
     {
         BeforeChange(znode.Slot);
@@ -160,7 +160,7 @@ internal sealed partial class DataTree
         AfterChange(znode.Slot, znode.Stat);
     }
 
-    /// <summary>Replaces the access list.</summary>
+    /// <summary>Replaces the ACL.</summary>
     public Znode? SetAcl(string path, Acl[] acl, int version)
     {
         int slot = _store.Find(path);
@@ -182,7 +182,7 @@ internal sealed partial class DataTree
 
     private Znode? Look(int slot) => slot == 0 ? null : new Znode(_store, slot);
 
-    /// <summary>The znode that a path hangs from, 0 if there is none, and the name below it. Nothing has an empty name, the root none.</summary>
+    /// <summary>Returns the parent's slot and the last name in a path. Returns 0 if the parent is missing or the name is empty.</summary>
     private int FindParent(string path, out ReadOnlySpan<char> name)
     {
         int slash = path.LastIndexOf('/');
@@ -191,8 +191,8 @@ internal sealed partial class DataTree
     }
 
     /// <summary>
-    /// Znodes below can only be there when a fuzzy snapshot is replayed; the log creates them again. No recursion: a tree may be deeper
-    /// than a stack.
+    /// Removes a znode's descendants. They can exist only during replay over a fuzzy snapshot, and the log then creates them again. Does
+    /// not recurse, because a deep tree would overflow the stack.
     /// </summary>
     private void RemoveBelow(int top)
     {

@@ -1,13 +1,13 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>The digest of the tree as it was behind one transaction.</summary>
+/// <summary>The tree digest after one transaction.</summary>
 /// <param name="Zxid">The transaction.</param>
-/// <param name="Digest">As Apache shows it: signed.</param>
+/// <param name="Digest">The digest as a signed number, as Apache reports it.</param>
 internal readonly record struct DigestEntry(long Zxid, long Digest);
 
 /// <summary>
-/// Digests of the tree at every 128th transaction, the newest 1024 of them: where the histories of two servers part is found by comparing
-/// them. The numbers are Apache's, so that its servers have digests of the same transactions.
+/// Keeps the tree digest of every 128th transaction, up to the newest 1,024. Comparing them shows where two servers diverged. The interval
+/// and limit match Apache's, so both servers record the same transactions.
 /// </summary>
 internal sealed class DigestHistory
 {
@@ -16,7 +16,7 @@ internal sealed class DigestHistory
 
     private readonly Queue<DigestEntry> _entries = new();
 
-    /// <summary>A transaction has been applied.</summary>
+    /// <summary>Records the digest after an applied transaction, if its zxid is a multiple of the interval.</summary>
     public void Applied(long zxid, ulong digest)
     {
         if (zxid % Interval != 0)
@@ -27,6 +27,6 @@ internal sealed class DigestHistory
         _entries.Enqueue(new DigestEntry(zxid, (long)digest));
     }
 
-    /// <summary>What is kept, in the order of transactions.</summary>
+    /// <summary>Returns the recorded digests in zxid order.</summary>
     public DigestEntry[] Newest() => [.. _entries];
 }

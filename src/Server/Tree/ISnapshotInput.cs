@@ -1,8 +1,8 @@
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// What the loader of a snapshot reads from: jute values in the order of the file. Storage implements it with a running checksum; every
-/// length is bounded there, before anything is allocated for it.
+/// Supplies jute values to the snapshot loader in file order. The storage implementation keeps a running checksum, and checks every length
+/// against a limit before it allocates.
 /// </summary>
 internal interface ISnapshotInput
 {
@@ -18,7 +18,7 @@ internal interface ISnapshotInput
     /// <summary>Reads a buffer; null for the length -1.</summary>
     byte[]? ReadBuffer();
 
-    /// <summary>Reads a buffer, or a string as UTF-8, without an array for it; valid until the next read.</summary>
+    /// <summary>Reads a buffer or a UTF-8 string without allocating. The span is valid until the next read.</summary>
     /// <param name="isNull">Whether the length is -1.</param>
     ReadOnlySpan<byte> ReadSpan(out bool isNull)
     {
@@ -27,6 +27,6 @@ internal interface ISnapshotInput
         return bytes;
     }
 
-    /// <summary>About how many bytes there are in all; 0 if nobody knows. Only room is made for what they may hold, nothing is believed.</summary>
+    /// <summary>The approximate total size in bytes, or 0 if unknown. It is used only to reserve capacity.</summary>
     long SizeHint => 0;
 }

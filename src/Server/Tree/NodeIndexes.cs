@@ -1,7 +1,6 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>Finds znodes by what their owner field says: ephemerals by session, containers, znodes with a time to live.</summary>
-/// <param name="store">Where the znodes are.</param>
+/// <summary>Indexes znodes by their owner field: ephemerals by session, containers and TTL znodes.</summary>
 internal sealed class NodeIndexes(ZnodeStore store)
 {
     private readonly Dictionary<long, ZnodeSet> _ephemerals = [];

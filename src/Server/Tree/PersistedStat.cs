@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>The part of a znode's stat that is stored (Apache's <c>StatPersisted</c>); the rest follows from data and children.</summary>
+/// <summary>The stored part of a znode's stat (Apache's <c>StatPersisted</c>). The rest derives from its data and children.</summary>
 internal struct PersistedStat
 {
     public long Czxid;
@@ -15,15 +15,15 @@ internal struct PersistedStat
     public long EphemeralOwner;
     public int Version;
 
-    /// <summary>Children ever created; deletions do not count here, but in what the wire shows.</summary>
+    /// <summary>The number of children ever created. Unlike the cversion that clients see, it does not count deletions.</summary>
     public int Cversion;
     public int Aversion;
 
-    /// <summary>Whether nothing but a create without an owner is in it.</summary>
+    /// <summary>Whether the znode has no owner and its stat is unchanged since creation.</summary>
     public readonly bool IsAsCreated =>
         Mzxid == Czxid && Pzxid == Czxid && Mtime == Ctime && EphemeralOwner == ZnodeOwner.None && (Version | Cversion | Aversion) == 0;
 
-    /// <summary>The stat of a znode that begins with this transaction.</summary>
+    /// <summary>Returns the stat of a znode that this transaction creates.</summary>
     public static PersistedStat Created(Zxid zxid, long time, long owner) => new()
     {
         Czxid = zxid.Value,
@@ -35,8 +35,8 @@ internal struct PersistedStat
     };
 
     /// <summary>
-    /// A child was created. Both values are only ever raised, so replaying over a fuzzy snapshot converges; -1 stands for "one more"
-    /// in logs of servers that did not record the number.
+    /// Records the creation of a child. The cversion and pzxid only increase, so replay over a fuzzy snapshot converges. A cversion of -1
+    /// means "increment", and comes from logs of servers that did not record the value.
     /// </summary>
     public void ChildCreated(Zxid zxid, int parentCversion)
     {
@@ -55,7 +55,7 @@ internal struct PersistedStat
             Pzxid = zxid.Value;
     }
 
-    /// <summary>The data was set; the version is absolute, so repeating changes nothing.</summary>
+    /// <summary>Records a data change. The version is absolute, so repeating the change has no effect.</summary>
     public void DataSet(Zxid zxid, long time, int version)
     {
         Version = version;
@@ -78,25 +78,25 @@ internal struct PersistedStat
         Pzxid);
 }
 
-/// <summary>What the stored owner of a znode means.</summary>
+/// <summary>Encodes and decodes the stored owner field of a znode.</summary>
 internal static class ZnodeOwner
 {
-    /// <summary>Nobody owns it and nothing but a delete removes it.</summary>
+    /// <summary>A persistent znode, which only a delete removes.</summary>
     public const long None = 0;
 
-    /// <summary>A container: goes after its last child.</summary>
+    /// <summary>A container, which the server deletes after its last child is deleted.</summary>
     public const long Container = long.MinValue;
 
     /// <summary>The longest time to live, in milliseconds.</summary>
     public const long MaxTimeToLive = (1L << 40) - 1;
 
-    /// <summary>The top byte marks an extended kind, the two below it say which one: 0 is the time to live.</summary>
+    /// <summary>The top byte marks an extended type. The next two bytes select the type, where 0 means TTL.</summary>
     private const long TimeToLiveMarker = unchecked((long)0xFF00000000000000);
 
     /// <summary>The stored owner of a znode with a time to live.</summary>
     public static long WithTimeToLive(long milliseconds) => TimeToLiveMarker | milliseconds;
 
-    /// <summary>Whether the znode lives for a limited time; then <see cref="TimeToLiveOf"/> tells how long.</summary>
+    /// <summary>Whether the znode has a TTL, which <see cref="TimeToLiveOf"/> returns.</summary>
     public static bool IsTimeToLive(long owner) => (owner & ~MaxTimeToLive) == TimeToLiveMarker;
 
     /// <summary>The time to live in milliseconds.</summary>

@@ -5,34 +5,34 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Reads what <see cref="TreeSnapshot"/> or Apache's server has written, up to and including the terminator before the first seal. It
-/// knows no tree: what it reads can be put into one by somebody else, while it reads on.
+/// Decodes a snapshot written by <see cref="TreeSnapshot"/> or Apache, through the terminator before the first seal. It does not use a
+/// tree, so another thread can insert decoded znodes while it continues reading.
 /// </summary>
-/// <param name="input">Positioned behind the file header; left behind the terminator.</param>
+/// <param name="input">Starts after the file header, and ends up after the terminator.</param>
 internal sealed class SnapshotDecoder(ISnapshotInput input)
 {
     private const string Terminator = "/";
     private byte[] _path = new byte[256];
 
-    /// <summary>Bytes of the whole, if that is known; else 0.</summary>
+    /// <summary>The total size in bytes, or 0 if unknown.</summary>
     public long SizeHint => input.SizeHint;
 
     /// <summary>Reads the sessions, which come first.</summary>
-    /// <exception cref="JuteFormatException">The content is no snapshot; what the input itself throws passes through.</exception>
+    /// <exception cref="JuteFormatException">The content is not a valid snapshot. Input exceptions propagate.</exception>
     public List<PersistedSession> ReadSessions()
     {
         int count = input.ReadInt32();
         if (count < 0)
             throw Invalid($"invalid session count {count}");
 
-        // The list grows with what is really there; a count alone allocates nothing.
+        // Do not preallocate from the count, which may be damaged.
         var sessions = new List<PersistedSession>();
         for (int i = 0; i < count; i++)
             sessions.Add(new PersistedSession(input.ReadInt64(), input.ReadInt32()));
         return sessions;
     }
 
-    /// <summary>Reads the access lists, which follow the sessions.</summary>
+    /// <summary>Reads the ACLs, which follow the sessions.</summary>
     public void ReadAcls(AclTable table)
     {
         int count = input.ReadInt32();
@@ -48,7 +48,7 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
     }
 
     /// <summary>Reads znodes until a part is full.</summary>
-    /// <returns>False when the terminator has been read; the part may hold znodes then, too.</returns>
+    /// <returns>False once the terminator has been read. The part can still contain znodes.</returns>
     public bool ReadZnodes(SnapshotPart part)
     {
         while (!part.IsFull)
@@ -79,7 +79,7 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
         return true;
     }
 
-    /// <summary>The path in the bytes that a tree keeps: those of the file, unless they are no UTF-8.</summary>
+    /// <summary>Copies the path as the tree will store it: the file's bytes, re-encoded if they are not valid UTF-8.</summary>
     private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> text, ReadOnlySpan<char> path)
     {
         bool isValid = Utf8.IsValid(text);
@@ -106,7 +106,7 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
         Pzxid = input.ReadInt64(),
     };
 
-    /// <summary>What is wrong with a content that its checksums vouch for.</summary>
+    /// <summary>Creates the exception for invalid content that checksums do not detect.</summary>
     public static JuteFormatException Invalid(string detail) =>
         new(JuteError.InvalidValue, 0, $"The snapshot is damaged: {detail}.");
 }

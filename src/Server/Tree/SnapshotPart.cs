@@ -1,18 +1,18 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>A znode of a snapshot. Its path and its data stand in its part.</summary>
+/// <summary>A decoded snapshot znode. Its path and data are stored in the part that contains it.</summary>
 internal readonly record struct SnapshotZnode(
     int PathStart, int PathLength, int DataStart, int DataLength, bool HasData, long AclId, PersistedStat Stat, uint Digest);
 
 /// <summary>
-/// Znodes of a snapshot, decoded and not yet in a tree. It is filled and emptied again and again, so that reading takes no memory but
-/// that of the znodes themselves.
+/// A batch of decoded snapshot znodes that are not in a tree yet. Batches are reused, so loading allocates memory only for the znodes
+/// themselves.
 /// </summary>
 internal sealed class SnapshotPart
 {
     private const int Capacity = 512;
 
-    // Parts wait for each other: those with much data end early.
+    // Several parts can be queued at once, so a part with large data is closed early.
     private const int MaxBytes = 1 << 20;
 
     private readonly SnapshotZnode[] _znodes = new SnapshotZnode[Capacity];
@@ -24,10 +24,10 @@ internal sealed class SnapshotPart
     /// <summary>Number of znodes.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Whether no more should be added before it is emptied.</summary>
+    /// <summary>Whether the part must be cleared before more znodes are added.</summary>
     public bool IsFull => Count == Capacity || _pathsEnd >= MaxBytes || _dataEnd >= MaxBytes;
 
-    /// <summary>A znode by its place in the file.</summary>
+    /// <summary>The znode at an index, in file order.</summary>
     public ref readonly SnapshotZnode this[int index] => ref _znodes[index];
 
     /// <summary>The full path of a znode.</summary>
@@ -36,7 +36,7 @@ internal sealed class SnapshotPart
     /// <summary>The data of a znode.</summary>
     public ReadOnlySpan<byte> DataOf(in SnapshotZnode znode) => _data.AsSpan(znode.DataStart, znode.DataLength);
 
-    /// <summary>Room for the next path, at least that long; nothing is taken until <see cref="Add"/>.</summary>
+    /// <summary>Returns a buffer of at least this length for the next path. <see cref="Add"/> commits it.</summary>
     public Span<char> RoomForPath(int length)
     {
         if (_paths.Length - _pathsEnd < length)
@@ -44,7 +44,7 @@ internal sealed class SnapshotPart
         return _paths.AsSpan(_pathsEnd);
     }
 
-    /// <summary>Keeps the data of the next znode; nothing is taken until <see cref="Add"/>.</summary>
+    /// <summary>Copies the data of the next znode. <see cref="Add"/> commits it.</summary>
     public ReadOnlySpan<byte> KeepData(ReadOnlySpan<byte> data)
     {
         if (_data.Length - _dataEnd < data.Length)
@@ -53,7 +53,7 @@ internal sealed class SnapshotPart
         return _data.AsSpan(_dataEnd, data.Length);
     }
 
-    /// <summary>Adds a znode whose path stands in the room asked for last, and whose data is what was kept last.</summary>
+    /// <summary>Adds a znode with the path and data from the last calls to <c>RoomForPath</c> and <c>KeepData</c>.</summary>
     public void Add(int pathLength, int dataLength, bool hasData, long aclId, in PersistedStat stat, uint digest)
     {
         _znodes[Count++] = new SnapshotZnode(_pathsEnd, pathLength, _dataEnd, dataLength, hasData, aclId, stat, digest);
@@ -61,7 +61,7 @@ internal sealed class SnapshotPart
         _dataEnd += dataLength;
     }
 
-    /// <summary>Empties it. A path or data of unusual size gives its room back.</summary>
+    /// <summary>Empties the part, and releases buffers that grew unusually large.</summary>
     public void Clear()
     {
         if (_paths.Length > 2 * MaxBytes)

@@ -1,15 +1,13 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>The paths of znodes one after the other: that of the parent is kept, for most have the same as the one before.</summary>
-/// <param name="store">Where the znodes are.</param>
+/// <summary>Builds the paths of consecutive znodes. Caches the parent's path, because most share the previous znode's parent.</summary>
 internal sealed class SnapshotPath(ZnodeStore store)
 {
     private byte[] _path = new byte[256];
     private int _parent;
     private int _parentSize;
 
-    /// <summary>The full path of a znode; valid until the next call. Not for znodes created since the first: they may
-    /// hang from a slot that was another parent's.</summary>
+    /// <summary>The path, valid until the next call. Not for znodes created since the first call: slots can be reused.</summary>
     public ReadOnlySpan<byte> Of(int slot)
     {
         if (slot == store.Root)

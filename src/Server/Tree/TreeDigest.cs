@@ -6,8 +6,8 @@ using System.Text;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Apache's digest of a tree, version 2: the sum modulo 2^64 of one CRC-32 per znode, so that it follows a change without a walk and
-/// two replicas compare in constant time. Access lists are not covered, and neither is what lies below /zookeeper.
+/// Apache's tree digest, version 2: the sum modulo 2^64 of one CRC-32 per znode. A change updates it without walking the tree, and two
+/// replicas can be compared in constant time. It excludes ACLs and the znodes under /zookeeper.
 /// </summary>
 internal static class TreeDigest
 {
@@ -17,14 +17,14 @@ internal static class TreeDigest
     private const int StatSize = 60;
     private const int ShortPath = 512;
 
-    // Pieces that fit are copied side by side and summed in one go: a sum pays for its beginning and its end.
+    // A znode up to this size is copied into one buffer and checksummed in one call, because each call has a fixed cost.
     private const int ShortZnode = 2048;
 
-    /// <summary>Whether a znode counts.</summary>
+    /// <summary>Whether the digest includes a znode.</summary>
     /// <param name="path">The full path in UTF-8, empty for the root.</param>
     public static bool Covers(ReadOnlySpan<byte> path) => !path.StartsWith("/zookeeper/"u8);
 
-    /// <summary>One znode's share; 0 for a znode that does not count.</summary>
+    /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded.</summary>
     /// <param name="path">The full path, empty for the root.</param>
     /// <param name="data">The data.</param>
     /// <param name="stat">The stored stat.</param>
@@ -40,7 +40,7 @@ internal static class TreeDigest
         return share;
     }
 
-    /// <summary>One znode's share; 0 for a znode that does not count.</summary>
+    /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded.</summary>
     /// <param name="path">The full path in UTF-8, empty for the root.</param>
     /// <param name="data">The data.</param>
     /// <param name="stat">The stored stat.</param>

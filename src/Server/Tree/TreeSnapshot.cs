@@ -8,14 +8,14 @@ namespace Coordination.Server.Tree;
 internal readonly record struct PersistedSession(long Id, int TimeoutMilliseconds);
 
 /// <summary>
-/// The tree as of one zxid, written in slices while the tree keeps changing. Znodes are written parents first, siblings in order of
-/// creation. A znode that changes before its turn leaves an image of what it was. A deleted one leaves its image too and is written after
-/// the living ones, the last deleted first: its parent is alive, or was deleted after it. What is created meanwhile is passed over. The
-/// bytes are those of Apache's snapshot between file header and first seal.
+/// Writes the tree as of one zxid in slices, while the tree keeps changing. Parents come first, and siblings are in creation order. A znode
+/// that changes or is deleted before it is written leaves an image of its old state. Deleted znodes are written after the live ones, in
+/// reverse order of deletion, so each still follows its parent. Znodes created after the start are skipped. The output is Apache's snapshot
+/// format between the file header and the first seal.
 /// </summary>
 internal sealed class TreeSnapshot
 {
-    // Passing over a znode that is not to be written costs something too: about as much as writing so many bytes.
+    // Skipping a znode costs about as much as writing this many bytes.
     private const int CostOfStep = 16;
 
     private readonly DataTree _tree;
@@ -30,12 +30,12 @@ internal sealed class TreeSnapshot
     private int _written;
     private Stage _stage;
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts a snapshot.</summary>
     /// <param name="tree">The tree.</param>
-    /// <param name="store">Its znodes. None of them has this number yet.</param>
-    /// <param name="number">Marks the znodes that need not be written any more.</param>
-    /// <param name="zxid">The transaction whose state this is.</param>
-    /// <param name="sessions">The sessions of that state.</param>
+    /// <param name="store">The tree's znodes, none of which has this snapshot number yet.</param>
+    /// <param name="number">The snapshot number, which marks znodes that no longer need to be written.</param>
+    /// <param name="zxid">The last transaction that the snapshot includes.</param>
+    /// <param name="sessions">The sessions at that transaction.</param>
     internal TreeSnapshot(DataTree tree, ZnodeStore store, int number, Zxid zxid, PersistedSession[] sessions)
     {
         _tree = tree;
@@ -58,19 +58,19 @@ internal sealed class TreeSnapshot
         Complete,
     }
 
-    /// <summary>The transaction whose state this is.</summary>
+    /// <summary>The last transaction that the snapshot includes.</summary>
     public Zxid Zxid { get; }
 
-    /// <summary>The digest of that state.</summary>
+    /// <summary>The tree digest at that transaction.</summary>
     public ulong Digest { get; }
 
-    /// <summary>Images held for znodes that changed or went before they were written.</summary>
+    /// <summary>The number of images held for znodes that were changed or deleted before they were written.</summary>
     public int ImageCount => _changed.Count + _deleted.Count;
 
-    /// <summary>Writes on. One call exceeds its target by one value at most.</summary>
-    /// <param name="output">Appended to.</param>
+    /// <summary>Writes the next slice, which exceeds the target size by at most one value.</summary>
+    /// <param name="output">The buffer to append to.</param>
     /// <param name="targetBytes">About how many bytes to write.</param>
-    /// <returns>False when nothing is left; the bytes of that call count too.</returns>
+    /// <returns>False if the snapshot is complete. That call can still have written bytes.</returns>
     public bool WriteSlice(FrameBuffer output, int targetBytes)
     {
         int end = output.Length + targetBytes;
@@ -79,17 +79,17 @@ internal sealed class TreeSnapshot
         return _stage != Stage.Complete;
     }
 
-    /// <summary>Gives up the images; for a snapshot that is not written to its end.</summary>
+    /// <summary>Ends an incomplete snapshot and releases its images.</summary>
     public void Abandon() => Complete();
 
-    /// <summary>A znode is about to change.</summary>
+    /// <summary>Saves the image of a znode that is about to change, if it still has to be written.</summary>
     internal void KeepImage(int slot)
     {
         if (IsPending(slot))
             _changed.TryAdd(slot, ZnodeImage.Of(_store, slot));
     }
 
-    /// <summary>A znode is about to go; it has no children.</summary>
+    /// <summary>Saves the image of a childless znode that is about to be deleted, if it still has to be written.</summary>
     internal void KeepDeleted(int slot)
     {
         if (IsPending(slot))

@@ -2,25 +2,23 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>A tree and the sessions that stood beside it in a snapshot.</summary>
-/// <param name="Tree">The tree.</param>
-/// <param name="Sessions">The sessions.</param>
+/// <summary>The tree and sessions loaded from a snapshot.</summary>
 internal readonly record struct LoadedTree(DataTree Tree, IReadOnlyList<PersistedSession> Sessions);
 
-/// <summary>Grows a tree from the parts of a snapshot, which come in the order of the file.</summary>
+/// <summary>Builds a tree from the parts of a snapshot, in file order.</summary>
 internal sealed class TreeSnapshotLoader
 {
-    // Room is made for no more znodes than a file of this size can hold if they are small.
+    // The assumed size of a small znode, used to estimate the capacity to reserve from the file size.
     private const int SmallZnode = 128;
     private const int MaxRoom = 1 << 26;
 
     private readonly List<PersistedSession> _sessions;
     private readonly DataTree _tree;
 
-    /// <summary>Reads what precedes the znodes.</summary>
-    /// <param name="decoder">Nothing has been read from it.</param>
+    /// <summary>Reads the sessions and ACLs, which precede the znodes.</summary>
+    /// <param name="decoder">A decoder at the start of the snapshot.</param>
     /// <param name="records">How many transactions follow in the log; each may create a znode.</param>
-    /// <exception cref="JuteFormatException">The content is no snapshot; what the input itself throws passes through.</exception>
+    /// <exception cref="JuteFormatException">The content is not a valid snapshot. Input exceptions propagate.</exception>
     public TreeSnapshotLoader(SnapshotDecoder decoder, long records = 0)
     {
         _sessions = decoder.ReadSessions();
@@ -28,9 +26,9 @@ internal sealed class TreeSnapshotLoader
         decoder.ReadAcls(_tree.Acls);
     }
 
-    /// <summary>Reads sessions, access lists and znodes.</summary>
-    /// <param name="input">Positioned behind the file header; left behind the terminator.</param>
-    /// <exception cref="JuteFormatException">The content is no snapshot; what the input itself throws passes through.</exception>
+    /// <summary>Reads sessions, ACLs and znodes.</summary>
+    /// <param name="input">Starts after the file header, and ends up after the terminator.</param>
+    /// <exception cref="JuteFormatException">The content is not a valid snapshot. Input exceptions propagate.</exception>
     public static LoadedTree Load(ISnapshotInput input)
     {
         SnapshotDecoder decoder = new(input);
@@ -47,8 +45,8 @@ internal sealed class TreeSnapshotLoader
         return loader.Finish();
     }
 
-    /// <summary>Puts the znodes of a part where they belong.</summary>
-    /// <exception cref="JuteFormatException">One of them belongs nowhere.</exception>
+    /// <summary>Inserts the znodes of a part into the tree.</summary>
+    /// <exception cref="JuteFormatException">A znode appears twice or before its parent.</exception>
     public void Place(SnapshotPart part)
     {
         for (int i = 0; i < part.Count; i++)
@@ -59,8 +57,8 @@ internal sealed class TreeSnapshotLoader
         }
     }
 
-    /// <summary>The tree, when all parts are placed.</summary>
-    /// <exception cref="JuteFormatException">It has no root.</exception>
+    /// <summary>Returns the tree after all parts have been inserted.</summary>
+    /// <exception cref="JuteFormatException">The snapshot has no root znode.</exception>
     public LoadedTree Finish()
     {
         if (_tree.Count == 0)

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// One committed znode: a look at what the tree keeps in slots. It shows the present state, and is of no meaning once the znode is
-/// deleted. Only <see cref="DataTree"/> changes one.
+/// A handle to a committed znode in the tree's store. It always shows the current state, and is invalid once the znode is deleted. Only
+/// <see cref="DataTree"/> modifies znodes.
 /// </summary>
 internal readonly record struct Znode
 {
@@ -16,13 +16,13 @@ internal readonly record struct Znode
         Slot = slot;
     }
 
-    /// <summary>Where the tree keeps it; used again after it is deleted.</summary>
+    /// <summary>The znode's slot in the store, which is reused after the znode is deleted.</summary>
     internal int Slot { get; }
 
-    /// <summary>The full path; empty for the root. Made anew at every call.</summary>
+    /// <summary>The full path, or empty for the root. Each call allocates a new string.</summary>
     public string Path => _store.PathOf(Slot);
 
-    /// <summary>Bytes of the full path.</summary>
+    /// <summary>The size of the full path in UTF-8 bytes.</summary>
     public int PathSize => _store.PathSizeOf(Slot);
 
     /// <summary>The path as clients write it.</summary>
@@ -40,7 +40,7 @@ internal readonly record struct Znode
     /// <summary>The stored stat.</summary>
     public PersistedStat Stat => _store.StatOf(Slot);
 
-    /// <summary>Its share of the tree digest.</summary>
+    /// <summary>The znode's contribution to the tree digest.</summary>
     public uint Digest => Record.Digest;
 
     /// <summary>Number of children.</summary>
@@ -49,7 +49,7 @@ internal readonly record struct Znode
     /// <summary>Whether it is the root.</summary>
     public bool IsRoot => Slot == _store.Root;
 
-    /// <summary>The znode above; null for the root.</summary>
+    /// <summary>The parent, or null for the root.</summary>
     public Znode? Parent => At(Record.Parent);
 
     /// <summary>The oldest child.</summary>
@@ -64,10 +64,10 @@ internal readonly record struct Znode
     public ZnodeStat ToWireStat() => Stat.ToWire(Data.Length, ChildCount);
 
     /// <summary>Writes the full path in UTF-8.</summary>
-    /// <param name="path">Exactly as long as <see cref="PathSize"/> says.</param>
+    /// <param name="path">A buffer whose length is exactly <see cref="PathSize"/>.</param>
     public void WritePath(Span<byte> path) => _store.WritePath(Slot, path);
 
-    /// <summary>Whether the full path begins with something, without making the path.</summary>
+    /// <summary>Whether the full path starts with a prefix. Does not build the path.</summary>
     public bool PathStartsWith(ReadOnlySpan<byte> start) => _store.PathStartsWith(Slot, start);
 
     /// <inheritdoc/>

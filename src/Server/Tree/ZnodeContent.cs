@@ -1,10 +1,10 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>Where a <see cref="ContentBlocks"/> keeps name and data of a znode: numbers, no reference that the collector would follow.</summary>
+/// <summary>Locates a znode's name and data in <see cref="ContentBlocks"/>. It holds no references for the collector to trace.</summary>
 /// <param name="Block">Number of the block; 0 in an empty slot.</param>
 /// <param name="Offset">Where the entry begins.</param>
-/// <param name="Size">Bytes of name and data together.</param>
-/// <param name="Name">Bytes of the name; the complement of it where there is no data at all.</param>
+/// <param name="Size">The combined size of the name and data in bytes.</param>
+/// <param name="Name">The size of the name in bytes, or its bitwise complement if the data is null.</param>
 internal readonly record struct ZnodeContent(int Block, int Offset, int Size, int Name)
 {
     /// <summary>Bytes of the name.</summary>
@@ -13,6 +13,6 @@ internal readonly record struct ZnodeContent(int Block, int Offset, int Size, in
     /// <summary>Bytes of the data.</summary>
     public int DataSize => Size - NameSize;
 
-    /// <summary>Whether there is no data at all, which is not the same as empty data.</summary>
+    /// <summary>Whether the data is null, which differs from empty data.</summary>
     public bool HasNoData => Name < 0;
 }

@@ -1,12 +1,12 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>The data of a znode: nothing, or bytes, of which there may be none. They are never written into.</summary>
-/// <param name="bytes">An array that holds the data; null for none.</param>
-/// <param name="start">Where they begin.</param>
-/// <param name="length">How many there are.</param>
+/// <summary>The immutable data of a znode, which can be null or empty.</summary>
+/// <param name="bytes">An array that contains the data, or null for null data.</param>
+/// <param name="start">The offset of the data in the array.</param>
+/// <param name="length">The length of the data.</param>
 internal readonly struct ZnodeData(byte[]? bytes, int start, int length)
 {
-    /// <summary>Whether there is none at all, which clients can tell from empty data.</summary>
+    /// <summary>Whether the data is null, which clients can distinguish from empty data.</summary>
     public bool IsNull => bytes is null;
 
     /// <summary>Number of bytes.</summary>
@@ -15,7 +15,7 @@ internal readonly struct ZnodeData(byte[]? bytes, int start, int length)
     /// <summary>The bytes.</summary>
     public ReadOnlySpan<byte> Span => bytes.AsSpan(start, length);
 
-    /// <summary>Data that is an array of its own.</summary>
+    /// <summary>Wraps a whole array.</summary>
     public static implicit operator ZnodeData(byte[]? bytes) => new(bytes, 0, bytes?.Length ?? 0);
 
     /// <summary>Writes the data as a buffer.</summary>

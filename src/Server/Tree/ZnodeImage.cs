@@ -2,13 +2,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>What a znode was when a snapshot began, but for its path. The data is shared: a tree replaces data and never writes into it.</summary>
+/// <summary>A znode's state when a snapshot started, without its path. The data is shared, because the tree never overwrites it.</summary>
 internal readonly record struct ZnodeImage(ZnodeData Data, long AclId, PersistedStat Stat)
 {
-    /// <summary>What a znode is now.</summary>
+    /// <summary>Captures the current state of a znode.</summary>
     public static ZnodeImage Of(ZnodeStore store, int slot) => new(store.DataOf(slot), store[slot].AclId, store.StatOf(slot));
 
-    /// <summary>Writes data, access list and stat in the order of the file.</summary>
+    /// <summary>Writes the data, ACL id and stat in snapshot order.</summary>
     public void Write(ref JuteWriter writer)
     {
         Data.Write(ref writer);

@@ -3,8 +3,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// What every znode has, in 72 bytes beside its name and data. A znode that is as it was created, without children, has nothing else;
-/// what most znodes never get stands in <see cref="ZnodeDetails"/>.
+/// The fields that every znode has, in 72 bytes besides its name and data. An unchanged znode without children or an owner needs nothing
+/// else. The other fields are in <see cref="ZnodeDetails"/>.
 /// </summary>
 internal struct ZnodeRecord : IHashedEntry
 {
@@ -24,10 +24,10 @@ internal struct ZnodeRecord : IHashedEntry
     /// <summary>Slot of the details; 0 for none.</summary>
     public int Details;
 
-    /// <summary>This znode's share of the tree digest, kept because the share to subtract is that of the state before a change.</summary>
+    /// <summary>The znode's contribution to the tree digest, stored so that it can be subtracted after a change.</summary>
     public uint Digest;
 
-    /// <summary>The last snapshot that this znode is done with: written, or created after it began.</summary>
+    /// <summary>The last snapshot that no longer needs this znode, because it wrote the znode or started before its creation.</summary>
     public int SnapshotNumber;
 
     /// <inheritdoc/>
@@ -44,7 +44,7 @@ internal struct ZnodeRecord : IHashedEntry
     }
 }
 
-/// <summary>What a znode gets with its first child, its first change, or an owner.</summary>
+/// <summary>The fields that are allocated when a znode first gets a child, a change or an owner.</summary>
 internal struct ZnodeDetails : ISlabEntry
 {
     public long Mzxid;
@@ -59,7 +59,7 @@ internal struct ZnodeDetails : ISlabEntry
     public int LastChild;
     public int ChildCount;
 
-    /// <summary>Neighbours in the <see cref="ZnodeSet"/> of those with the same kind of owner.</summary>
+    /// <summary>The links in the <see cref="ZnodeSet"/> that contains the znode.</summary>
     public int PreviousOwned;
     public int NextOwned;
 

@@ -1,10 +1,9 @@
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// A set of znodes that is walked in the order of insertion: its order reaches transactions and replies. They are linked through
-/// themselves, so a znode is in one such set at most.
+/// A set of znodes in insertion order, which must be deterministic because it affects transactions and replies. The links are stored in the
+/// znodes, so a znode can be in only one set.
 /// </summary>
-/// <param name="store">Where the znodes are.</param>
 internal sealed class ZnodeSet(ZnodeStore store)
 {
     private int _first;
@@ -14,7 +13,7 @@ internal sealed class ZnodeSet(ZnodeStore store)
     /// <summary>Number of znodes.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The znode that is there longest.</summary>
+    /// <summary>The oldest znode in the set, or null if it is empty.</summary>
     public Znode? First => _first == 0 ? null : new Znode(store, _first);
 
     /// <summary>Adds a znode that is in no set.</summary>
@@ -43,7 +42,7 @@ internal sealed class ZnodeSet(ZnodeStore store)
     /// <summary>Puts the cursor at the first znode.</summary>
     public void Rewind() => _cursor = _first;
 
-    /// <summary>The znode at the cursor, which goes on; the set may change between two of them. Null behind the last.</summary>
+    /// <summary>Returns the znode at the cursor and advances it, or returns null at the end. The set may change between calls.</summary>
     public Znode? Advance()
     {
         if (_cursor == 0)
@@ -54,18 +53,18 @@ internal sealed class ZnodeSet(ZnodeStore store)
         return current;
     }
 
-    /// <summary>Walks the set, which must not change meanwhile.</summary>
+    /// <summary>Enumerates the set, which must not change meanwhile.</summary>
     public Enumerator GetEnumerator() => new(store, _first);
 
-    /// <summary>Where a walk stands.</summary>
+    /// <summary>Enumerates a set in insertion order.</summary>
     internal struct Enumerator(ZnodeStore store, int first)
     {
         private int _current;
 
-        /// <summary>The present znode.</summary>
+        /// <summary>The current znode.</summary>
         public readonly Znode Current => new(store, _current);
 
-        /// <summary>Goes on.</summary>
+        /// <summary>Advances to the next znode.</summary>
         public bool MoveNext()
         {
             _current = _current == 0 ? first : store.NextOwnedOf(_current);

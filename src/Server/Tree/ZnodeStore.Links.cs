@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>How znodes hang together, and the paths that follow from it.</summary>
+/// <summary>Maintains the links between znodes, and builds paths from them.</summary>
 internal sealed partial class ZnodeStore
 {
     /// <summary>The oldest child; 0 for none.</summary>
@@ -15,10 +15,10 @@ internal sealed partial class ZnodeStore
     /// <summary>Number of children.</summary>
     public int ChildCountOf(int slot) => _znodes[slot].Details is var details and not 0 ? _details[details].ChildCount : 0;
 
-    /// <summary>The znode that follows when every parent comes before its children and siblings come in order; 0 behind the last.</summary>
+    /// <summary>Returns the next znode in preorder, with siblings in creation order, or 0 after the last.</summary>
     public int Following(int slot) => FirstChildOf(slot) is var child and not 0 ? child : FollowingWithoutChildren(slot, Root);
 
-    /// <summary>The same, past everything below the znode; 0 behind everything below <paramref name="top"/>.</summary>
+    /// <summary>The next znode in preorder, skipping descendants, or 0 at the end of the <paramref name="top"/> subtree.</summary>
     public int FollowingWithoutChildren(int slot, int top)
     {
         while (slot != top)
@@ -41,7 +41,7 @@ internal sealed partial class ZnodeStore
         return Encoding.UTF8.GetString(path[..size]);
     }
 
-    /// <summary>Bytes of the full path.</summary>
+    /// <summary>The size of the full path in UTF-8 bytes.</summary>
     public int PathSizeOf(int slot)
     {
         int size = 0;
@@ -50,7 +50,7 @@ internal sealed partial class ZnodeStore
         return size;
     }
 
-    /// <summary>Characters of the full path.</summary>
+    /// <summary>The length of the full path in characters.</summary>
     public int PathLengthOf(int slot)
     {
         int length = 0;
@@ -61,7 +61,7 @@ internal sealed partial class ZnodeStore
 
     /// <summary>Writes the full path.</summary>
     /// <param name="slot">The znode.</param>
-    /// <param name="path">Exactly as long as <see cref="PathSizeOf"/> says.</param>
+    /// <param name="path">A buffer whose length is exactly <see cref="PathSizeOf"/>.</param>
     public void WritePath(int slot, Span<byte> path)
     {
         for (; slot != Root; slot = _znodes[slot].Parent)
@@ -74,7 +74,7 @@ internal sealed partial class ZnodeStore
         }
     }
 
-    /// <summary>Whether the full path begins with something. From the end of the path on, so that nothing is written.</summary>
+    /// <summary>Whether the full path starts with a prefix. Compares from the znode up to the root, to avoid building the path.</summary>
     public bool PathStartsWith(int slot, ReadOnlySpan<byte> start)
     {
         int size = PathSizeOf(slot);
@@ -106,7 +106,7 @@ internal sealed partial class ZnodeStore
         return TreeDigest.OfZnode(path[..size], DataOf(slot).Span, StatOf(slot));
     }
 
-    /// <summary>Puts an owned znode behind the others of its set.</summary>
+    /// <summary>Appends an owned znode to its set.</summary>
     public void LinkOwned(int previous, int slot)
     {
         DetailsOf(slot).PreviousOwned = previous;
@@ -114,7 +114,7 @@ internal sealed partial class ZnodeStore
             DetailsOf(previous).NextOwned = slot;
     }
 
-    /// <summary>Takes an owned znode out of its set and returns its neighbours there.</summary>
+    /// <summary>Removes an owned znode from its set and returns its former neighbors.</summary>
     public (int Previous, int Next) UnlinkOwned(int slot)
     {
         ref ZnodeDetails details = ref DetailsOf(slot);

@@ -3,8 +3,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// The znodes in slots. A znode knows its own name only and is found below its parent by a hash of both, so a path is walked from the
-/// root; siblings are linked in order of creation, so adding and removing costs the same among three children and among a million.
+/// Stores znodes in slots. A znode holds only its own name and is found by a hash of its parent and name, so a path is resolved from the
+/// root. Siblings are linked in creation order, so adding or removing a child takes constant time.
 /// </summary>
 internal sealed partial class ZnodeStore
 {
@@ -19,7 +19,7 @@ internal sealed partial class ZnodeStore
         _contents = new ContentBlocks(_znodes);
     }
 
-    /// <summary>Makes room in the index for that many znodes at once, while there is none.</summary>
+    /// <summary>Reserves index capacity for this many znodes. Has no effect unless the index is empty.</summary>
     public void Reserve(int count) => _names.Reserve(count);
 
     /// <summary>Number of znodes.</summary>
@@ -34,7 +34,7 @@ internal sealed partial class ZnodeStore
     /// <summary>A znode by its slot.</summary>
     public ref ZnodeRecord this[int slot] => ref _znodes[slot];
 
-    /// <summary>Finds a znode by its path; the root under "/" and the empty string. 0 if there is none.</summary>
+    /// <summary>Returns the slot of a path, or 0 if it does not exist. Both "/" and the empty string refer to the root.</summary>
     public int Find(ReadOnlySpan<char> path)
     {
         if (path.Length <= 1)
@@ -58,7 +58,7 @@ internal sealed partial class ZnodeStore
     /// <summary>Finds a child by its name; 0 if there is none.</summary>
     public int FindChild(int parent, ReadOnlySpan<char> name) => FindChild(parent, name, SlabHash.Of(parent, name));
 
-    /// <summary>The same, for who has the hash of both.</summary>
+    /// <summary>Finds a child with a precomputed hash of its parent and name; 0 if there is none.</summary>
     public int FindChild(int parent, ReadOnlySpan<char> name, uint hash)
     {
         int slot = _names.First(hash);
@@ -73,12 +73,12 @@ internal sealed partial class ZnodeStore
         return 0;
     }
 
-    /// <summary>Adds the root, or a last child that is not there yet.</summary>
-    /// <param name="parent">The znode above; 0 for the root.</param>
+    /// <summary>Adds the root, or appends a child that does not exist yet.</summary>
+    /// <param name="parent">The parent's slot, or 0 for the root.</param>
     /// <param name="name">The last element of the path.</param>
-    /// <param name="hash">Of parent and name.</param>
+    /// <param name="hash">The hash of the parent and name.</param>
     /// <param name="data">The data; copied.</param>
-    /// <param name="hasData">No data and empty data are different things.</param>
+    /// <param name="hasData">False for null data, which differs from empty data.</param>
     public int Add(int parent, ReadOnlySpan<char> name, uint hash, ReadOnlySpan<byte> data, bool hasData)
     {
         int slot = _znodes.Add();
@@ -158,7 +158,7 @@ internal sealed partial class ZnodeStore
         Write(ref _details[znode.Details], stat);
     }
 
-    /// <summary>The details of a znode, made if there are none.</summary>
+    /// <summary>Returns the details of a znode, and allocates them if needed.</summary>
     private ref ZnodeDetails DetailsOf(int slot)
     {
         ref ZnodeRecord znode = ref _znodes[slot];
