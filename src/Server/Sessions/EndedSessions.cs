@@ -1,19 +1,19 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// The sessions of the whole ensemble that have ended lately. Where sessions may be local to a server, a leader takes that server's word for
-/// those that it does not know; but a session that was everybody's once never is local again, and a write of it may still be on its way.
+/// The global sessions that ended recently. With local sessions enabled, a leader assumes that an unknown session is local to the
+/// forwarding server. A global session never becomes local again, but its writes can still be in flight after it ends.
 /// </summary>
-/// <param name="memoryMilliseconds">How long each is remembered: longer than anything can be on its way.</param>
+/// <param name="memoryMilliseconds">How long a session is remembered. It must exceed the time that a write can be in flight.</param>
 internal sealed class EndedSessions(long memoryMilliseconds)
 {
     private readonly HashSet<long> _ids = [];
     private readonly Queue<(long Id, long Until)> _order = new();
 
-    /// <summary>How many are remembered.</summary>
+    /// <summary>The number of remembered sessions.</summary>
     public int Count => _ids.Count;
 
-    /// <summary>A session has ended.</summary>
+    /// <summary>Records that a session has ended.</summary>
     /// <param name="id">The session.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public void Add(long id, long now)
@@ -23,7 +23,7 @@ internal sealed class EndedSessions(long memoryMilliseconds)
             _order.Enqueue((id, now + memoryMilliseconds));
     }
 
-    /// <summary>Whether a session has ended lately.</summary>
+    /// <summary>Whether a session ended recently.</summary>
     /// <param name="id">The session.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public bool Contains(long id, long now)

@@ -3,25 +3,25 @@ using System.Diagnostics.CodeAnalysis;
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// Sessions that this server alone knows: no transaction opens or ends them, no other server takes them, and they own nothing. One that is to
-/// own an ephemeral znode is upgraded first: a transaction makes it a session of the whole ensemble.
+/// The sessions that exist only on this server. No transaction opens or closes them, and they cannot move or own znodes. Before a local
+/// session creates an ephemeral znode, a transaction upgrades it to a global session.
 /// </summary>
 internal sealed class LocalSessions(int tickMilliseconds)
 {
-    // Ordered: whoever is looked after first may show.
+    // Sorted, because the order in which sessions are processed can be observable.
     private readonly SortedDictionary<long, Session> _sessions = [];
     private readonly SessionExpiry _expiry = new(tickMilliseconds);
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of local sessions.</summary>
     public int Count => _sessions.Count;
 
-    /// <summary>When the next may expire, or <see cref="long.MaxValue"/>.</summary>
+    /// <summary>The earliest expiry time, or <see cref="long.MaxValue"/>.</summary>
     public long NextDeadline => _expiry.NextDeadline;
 
-    /// <summary>All of them, ascending by id.</summary>
+    /// <summary>All local sessions, in ascending order of id.</summary>
     public IReadOnlyCollection<Session> All => _sessions.Values;
 
-    /// <summary>Opens a session; it lives from now on.</summary>
+    /// <summary>Opens a session and starts its timeout.</summary>
     public Session Open(long id, int timeoutMilliseconds, bool isReadOnly, long now)
     {
         var session = new Session(id, timeoutMilliseconds) { IsLocal = true, IsReadOnly = isReadOnly };
@@ -33,21 +33,21 @@ internal sealed class LocalSessions(int tickMilliseconds)
     /// <summary>Finds a session.</summary>
     public bool TryGet(long id, [NotNullWhen(true)] out Session? session) => _sessions.TryGetValue(id, out session);
 
-    /// <summary>A session was heard of.</summary>
+    /// <summary>Restarts a session's timeout, unless it is upgrading or closing.</summary>
     public void Touch(Session session, long now)
     {
         if (!session.IsUpgrading && !session.IsClosing)
             _expiry.Touch(session, now);
     }
 
-    /// <summary>A transaction that makes it everybody's is on its way: it does not expire here until that has come to nothing.</summary>
+    /// <summary>Marks a session's upgrade as in flight. The session does not expire locally unless the upgrade fails.</summary>
     public void BeginUpgrade(Session session)
     {
         session.IsUpgrading = true;
         _expiry.Remove(session);
     }
 
-    /// <summary>Takes a session out: it has ended, or is everybody's now.</summary>
+    /// <summary>Removes a session that has ended or become global.</summary>
     public Session? Remove(long id)
     {
         if (!_sessions.Remove(id, out Session? session))
@@ -57,15 +57,15 @@ internal sealed class LocalSessions(int tickMilliseconds)
         return session;
     }
 
-    /// <summary>The next session whose time has passed: to be removed, or touched for more of it.</summary>
+    /// <summary>Takes the next expired session. The caller must remove it, or touch it to extend it.</summary>
     public Session? TakeExpired(long now) => _expiry.TakeExpired(now);
 
-    /// <summary>Clients wait, and cannot give a sign of life: what is not heard of again does not expire.</summary>
+    /// <summary>Stops expiry while clients are not served and cannot ping. A session's timeout restarts when it is next touched.</summary>
     public void Suspend() => _expiry.Clear();
 
-    /// <summary>Clients are served again: every session has its full time. What was on its way to be everybody's and is not, is local again.</summary>
+    /// <summary>Restarts all timeouts when serving resumes. A session whose upgrade is not retried becomes local again.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
-    /// <param name="goesOn">Whether what makes a session everybody's sets out once more.</param>
+    /// <param name="goesOn">Whether the upgrade of a session will be sent again.</param>
     public void Resume(long now, Func<long, bool> goesOn)
     {
         foreach (Session session in _sessions.Values)

@@ -1,15 +1,15 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// After a restore, no session opens until every earlier one would have timed out, because a client that has not heard of the restore
-/// relies on its locks for that long. The restored state records this wait as a session without a client. It is therefore stored and
-/// replicated like any session, every new leader times it from the start, and its expiry ends the wait on all members.
+/// After a restore, no session opens until every earlier one would have timed out, because a client that is unaware of the restore relies
+/// on its locks for that long. The restored state records this wait as a session without a client. It is therefore stored and replicated
+/// like any session, every new leader times it from the start, and its expiry ends the wait on all members.
 /// </summary>
 internal static class RestoreHold
 {
     /// <summary>No server assigns this id, because real ids contain a timestamp.</summary>
     public const long SessionId = 1;
 
-    /// <summary>The session that stands for the wait, or null if sessions may open.</summary>
+    /// <summary>Returns the session that represents the wait, or null if sessions may open.</summary>
     public static Session? Find(SessionTable sessions) => sessions.TryGet(SessionId, out Session? hold) ? hold : null;
 }

@@ -1,14 +1,14 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// Deadlines of sessions in buckets of one tick, as Apache's ExpiryQueue: a session lives between its timeout and one tick more. Touching
-/// costs nothing while the bucket stays the same. Time is an argument.
+/// Groups session deadlines into buckets of one tick, like Apache's ExpiryQueue, so a session expires up to one tick after its timeout. A
+/// touch does no work if the bucket stays the same. The caller supplies the time.
 /// </summary>
 internal sealed class SessionExpiry(int tickMilliseconds)
 {
     private readonly SortedList<long, Bucket> _buckets = [];
 
-    /// <summary>When the next bucket falls due, or <see cref="long.MaxValue"/>.</summary>
+    /// <summary>The earliest deadline, or <see cref="long.MaxValue"/>.</summary>
     public long NextDeadline => _buckets.Count > 0 ? _buckets.GetKeyAtIndex(0) : long.MaxValue;
 
     /// <summary>Moves the deadline of a session to its negotiated timeout from now, rounded up to a tick.</summary>
@@ -27,7 +27,7 @@ internal sealed class SessionExpiry(int tickMilliseconds)
         target.Add(session);
     }
 
-    /// <summary>Takes a session out.</summary>
+    /// <summary>Removes a session's deadline.</summary>
     public void Remove(Session session)
     {
         if (session.Bucket is not { } bucket)
@@ -38,14 +38,14 @@ internal sealed class SessionExpiry(int tickMilliseconds)
             _buckets.Remove(bucket.Deadline);
     }
 
-    /// <summary>Takes all of them out: no session expires here any more.</summary>
+    /// <summary>Removes all deadlines, so that no session expires until it is touched again.</summary>
     public void Clear()
     {
         while (_buckets.Count > 0)
             Remove(_buckets.GetValueAtIndex(_buckets.Count - 1).First!);
     }
 
-    /// <summary>Takes out the next session whose deadline has passed, in order of deadlines and then of touches.</summary>
+    /// <summary>Removes and returns the next expired session, in order of deadline and then of touch.</summary>
     public Session? TakeExpired(long now)
     {
         if (NextDeadline > now)
@@ -59,7 +59,7 @@ internal sealed class SessionExpiry(int tickMilliseconds)
     /// <summary>When a session touched now expires.</summary>
     public long DeadlineOf(long now, int timeoutMilliseconds) => (((now + timeoutMilliseconds) / tickMilliseconds) + 1) * tickMilliseconds;
 
-    /// <summary>The sessions of one deadline, linked through themselves.</summary>
+    /// <summary>The sessions that share a deadline, in a list whose links are stored in the sessions.</summary>
     internal sealed class Bucket(long deadline)
     {
         public long Deadline { get; } = deadline;

@@ -4,12 +4,12 @@ using System.Security.Cryptography;
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// The password of a session, computed from its id exactly as Apache's servers do (java.util.Random), so that every server of a mixed
-/// ensemble accepts it. It keeps sessions apart by accident, not against intent: it is no secret.
+/// Computes a session's password from its id exactly as Apache does (java.util.Random), so that every server of a mixed ensemble accepts
+/// it. The password is not secret: it prevents accidental use of another session, but not an attack.
 /// </summary>
 internal static class SessionPassword
 {
-    /// <summary>Bytes in a password. C clients have room for no other length.</summary>
+    /// <summary>The password size in bytes. C clients support no other length.</summary>
     public const int Size = 16;
 
     private const long Salt = 0xB3415C00L;
@@ -24,7 +24,7 @@ internal static class SessionPassword
         return password;
     }
 
-    /// <summary>Whether a client knows the password. Session 0 has none.</summary>
+    /// <summary>Whether a password is correct for the session. Session 0 has no valid password.</summary>
     public static bool Matches(long sessionId, ReadOnlySpan<byte> password)
     {
         Span<byte> expected = stackalloc byte[Size];

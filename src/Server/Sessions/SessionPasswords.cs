@@ -4,15 +4,15 @@ using System.Security.Cryptography;
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// The passwords of all sessions of a server. With a secret they are a keyed hash of the session's id, which nobody else can compute;
-/// without one they are Apache's, which anybody can, but which let sessions move between its servers and this one.
+/// Computes session passwords. With a secret, a password is a keyed hash of the session id and cannot be forged. Without one, it is
+/// Apache's password, which anyone can compute but which lets sessions move between Apache servers and this one.
 /// </summary>
 internal sealed class SessionPasswords
 {
     /// <summary>Passwords as Apache's servers compute them.</summary>
     public static readonly SessionPasswords AsApache = new();
 
-    /// <summary>Keeps these hashes apart from any other that the same secret may serve for.</summary>
+    /// <summary>A prefix that separates these hashes from other uses of the same secret.</summary>
     private static readonly byte[] Purpose = "session password\0"u8.ToArray();
 
     private const long WithoutServer = (1L << 56) - 1;
@@ -21,9 +21,8 @@ internal sealed class SessionPasswords
 
     /// <summary>Keyed passwords.</summary>
     /// <param name="secret">The secret.</param>
-    /// <param name="keyedFrom">
-    /// The first session opened under the secret. An older one may come back with Apache's password too: its client was given that one.
-    /// </param>
+    /// <param name="keyedFrom">The first session opened with the secret. Older sessions may also use the Apache password that their clients
+    /// got.</param>
     public SessionPasswords(byte[] secret, long keyedFrom)
     {
         _secret = secret;
@@ -37,10 +36,10 @@ internal sealed class SessionPasswords
     /// <summary>The first session opened under the secret; every later one must have a higher id. 0 without a secret.</summary>
     public long KeyedFrom { get; }
 
-    /// <summary>Whether other servers, which have the same secret, open sessions too.</summary>
+    /// <summary>Whether other servers open sessions with the same secret.</summary>
     public bool AreShared { get; init; }
 
-    /// <summary>Whether nobody else can compute the password of a session that was opened since.</summary>
+    /// <summary>Whether the passwords of new sessions depend on a secret.</summary>
     public bool AreKeyed => _secret is not null;
 
     /// <summary>The password of a session.</summary>
@@ -54,7 +53,7 @@ internal sealed class SessionPasswords
         return password;
     }
 
-    /// <summary>Whether a client knows the password, found out in constant time. Session 0 has none.</summary>
+    /// <summary>Whether a password is correct, compared in constant time. Session 0 has no valid password.</summary>
     public bool Matches(long sessionId, ReadOnlySpan<byte> password)
     {
         if (_secret is null)
@@ -69,8 +68,8 @@ internal sealed class SessionPasswords
     }
 
     /// <summary>
-    /// Ids of one server grow. One with another server's number was here before a server that is alone had the secret; where several have it,
-    /// the clock in it tells.
+    /// Whether a session predates the secret. One server's ids increase, and on a standalone server any id from another server is older. If
+    /// several servers share the secret, the timestamps in the ids are compared.
     /// </summary>
     private bool IsOlder(long sessionId) => AreShared
         ? (sessionId & WithoutServer) < (KeyedFrom & WithoutServer)

@@ -13,7 +13,7 @@ internal sealed class SessionTable
     /// <summary>Finds a session.</summary>
     public bool TryGet(long id, [NotNullWhen(true)] out Session? session) => _sessions.TryGetValue(id, out session);
 
-    /// <summary>Opens a session. Repeating changes nothing.</summary>
+    /// <summary>Opens a session, or returns it if it is already open.</summary>
     public Session Open(long id, int timeoutMilliseconds)
     {
         if (!_sessions.TryGetValue(id, out Session? session))
@@ -25,11 +25,11 @@ internal sealed class SessionTable
     public Session? Close(long id) => _sessions.Remove(id, out Session? session) ? session : null;
 
     /// <summary>
-    /// What a leader knew beside the transactions is forgotten: who owns a session, with which timeout, and that its end was proposed.
+    /// Clears the leader's state that transactions do not record: each session's owner, last move, and timed and closing flags.
     /// </summary>
     public void ForgetLeadership()
     {
-        // Each by itself: the order reaches nobody.
+        // Each session is reset independently, so the order does not matter.
         foreach (Session session in _sessions.Values)
         {
             session.Owner = Session.Nobody;
@@ -39,7 +39,7 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>All sessions, ascending by id: their order reaches snapshots and expiry.</summary>
+    /// <summary>Returns all sessions sorted by id, because their order affects snapshots and expiry.</summary>
     public Session[] Ordered()
     {
         Session[] sessions = [.. _sessions.Values];

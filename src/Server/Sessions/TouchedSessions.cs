@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// Sessions that this server's clients have given a sign of life for since the leader last asked. Each stands here once, so there are never
-/// more than sessions.
+/// The sessions that were active on this server since the leader's last ping. Each is listed once, so the list is bounded by the number of
+/// sessions.
 /// </summary>
 internal sealed class TouchedSessions
 {
@@ -16,10 +16,10 @@ internal sealed class TouchedSessions
     private readonly HashSet<long> _unknown = [];
     private long _round = 1;
 
-    /// <summary>Sessions that stand here.</summary>
+    /// <summary>The number of listed sessions.</summary>
     public int Count => _touched.Count;
 
-    /// <summary>A session was heard of.</summary>
+    /// <summary>Records activity of a session.</summary>
     public void Add(Session session)
     {
         if (session.TouchRound == _round)
@@ -30,8 +30,8 @@ internal sealed class TouchedSessions
     }
 
     /// <summary>
-    /// A session was heard of at an observer, and this server has not heard of its opening yet: the leader may have. Of more than can open in that
-    /// time the rest is heard of again.
+    /// Records activity that an observer reported for a session whose opening this server has not applied, though the leader may have. The
+    /// limit exceeds the number of sessions that can open in that time. A dropped session is reported again when it is next active.
     /// </summary>
     public void AddUnknown(SessionTouch touch)
     {
@@ -39,7 +39,7 @@ internal sealed class TouchedSessions
             _touched.Add(touch);
     }
 
-    /// <summary>Takes what stands here; valid until the next call.</summary>
+    /// <summary>Returns the listed sessions and starts a new round. The span is valid until the next call.</summary>
     public ReadOnlySpan<SessionTouch> Take()
     {
         (_touched, _taken) = (_taken, _touched);
