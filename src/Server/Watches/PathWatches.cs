@@ -2,10 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>One of the two tables: watches by path and by connection, found from either side at the same cost.</summary>
+/// <summary>The data or child watch table. Watches can be looked up by path or by connection at the same cost.</summary>
 /// <param name="isData">Whether this is the table of data watches.</param>
-/// <param name="watchers">The numbers of all who watch.</param>
-/// <param name="figures">Hears how many were reached.</param>
+/// <param name="watchers">The numbers of the watchers, shared by both tables.</param>
+/// <param name="figures">Records how many watchers each change triggers.</param>
 internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchStatistics figures)
 {
     private readonly WatchedPaths _paths = new();
@@ -13,16 +13,16 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     private int _recursiveCount;
     private int _reached;
 
-    /// <summary>What long paths cost beyond their number.</summary>
+    /// <summary>The extra cost of long paths, in watches.</summary>
     public long Surplus { get; private set; }
 
-    /// <summary>Pairs of path and connection.</summary>
+    /// <summary>The number of path and connection pairs.</summary>
     public int Count => _entries.Count;
 
-    /// <summary>Paths watched by anybody.</summary>
+    /// <summary>The number of watched paths.</summary>
     public int PathCount => _paths.Count;
 
-    /// <summary>Adds a mode to what a connection holds on a path.</summary>
+    /// <summary>Adds a mode to a connection's watch on a path.</summary>
     public void Add(Watcher watcher, string path, WatchModes mode)
     {
         watchers.Enter(watcher);
@@ -37,15 +37,15 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         SetModes(entry, _entries[entry].Modes | mode);
     }
 
-    /// <summary>The modes a connection holds on a path.</summary>
+    /// <summary>Returns the modes of a connection's watch on a path.</summary>
     public WatchModes ModesOf(Watcher watcher, string path)
     {
         int entry = Find(watcher, path);
         return entry == 0 ? WatchModes.None : _entries[entry].Modes;
     }
 
-    /// <summary>Removes modes from what a connection holds on a path.</summary>
-    /// <returns>Whether it held any of them.</returns>
+    /// <summary>Removes modes from a connection's watch on a path.</summary>
+    /// <returns>Whether the watch had any of the modes.</returns>
     public bool Remove(Watcher watcher, string path, WatchModes modes)
     {
         int entry = Find(watcher, path);
@@ -56,19 +56,19 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         return true;
     }
 
-    /// <summary>Forgets a connection.</summary>
+    /// <summary>Removes all watches of a connection.</summary>
     public void RemoveAll(Watcher watcher)
     {
         while (HoldingsOf(watcher).First is var entry and not 0)
             Reduce(entry, _entries[entry].Modes);
     }
 
-    /// <summary>Every slot of a path is below this.</summary>
+    /// <summary>The exclusive upper bound of the path slots.</summary>
     public int PathSlots => _paths.End;
 
     /// <summary>
-    /// The slots of what a connection watches, the newest first: for a walk that lets others in between. <see cref="PathAt(int, Watcher)"/>
-    /// says what has become of each.
+    /// Returns the slots of a connection's watches, newest first, for an enumeration during which the table can change. Use <see
+    /// cref="PathAt(int, Watcher)"/> to check each slot.
     /// </summary>
     public int[] EntriesOf(Watcher watcher)
     {
@@ -79,11 +79,11 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         return entries;
     }
 
-    /// <summary>The path of an entry, if it is still, or again, that of the connection.</summary>
+    /// <summary>Returns the path of an entry, or null if the entry does not currently belong to the connection.</summary>
     public string? PathAt(int entry, Watcher watcher) =>
         entry < _entries.End && watcher.Number != 0 && _entries[entry].Watcher == watcher.Number ? _paths.TextOf(_entries[entry].Path) : null;
 
-    /// <summary>The path in a slot, if there is one, and who watches it.</summary>
+    /// <summary>Returns the path in a slot and adds its watchers to the list. Returns null if the slot is free.</summary>
     public string? PathAt(int slot, List<Watcher> into)
     {
         if (slot >= _paths.End || _paths[slot].First == 0)
@@ -95,8 +95,8 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     }
 
     /// <summary>
-    /// One step of a change: everybody with a watch on the path, and for data watches with a recursive watch above it, gets one event at
-    /// most. One-shot watches are used up even if the event is dropped because the connection may not read the znode.
+    /// Fires the watches on a path and, in the data table, the recursive watches on its ancestors. Each connection receives at most one
+    /// event per step. A one-shot watch is consumed even if its event is dropped because the connection may not read the znode.
     /// </summary>
     public void Trigger(string path, WatchEventType type, Acl[] acl, long zxid, long step)
     {
@@ -165,7 +165,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         return watched == 0 ? 0 : _entries.Find(watched, watcher.Number);
     }
 
-    /// <summary>Takes modes away; with the last of them the entry goes, and with the last entry the path.</summary>
+    /// <summary>Removes modes from an entry. Removes the entry if no mode remains, and the path if no entry remains.</summary>
     private void Reduce(int entry, WatchModes modes)
     {
         SetModes(entry, _entries[entry].Modes & ~modes);

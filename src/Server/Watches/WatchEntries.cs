@@ -2,7 +2,7 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>Pairs of path and watcher in one table, found by both, by path and by watcher, at a cost that does not grow with their number.</summary>
+/// <summary>The path and watcher pairs of one table, with constant-time lookup by pair, by path and by watcher.</summary>
 internal sealed class WatchEntries
 {
     private readonly Slab<WatchEntry> _entries = new();
@@ -13,13 +13,13 @@ internal sealed class WatchEntries
     /// <summary>Number of pairs.</summary>
     public int Count => _entries.Count;
 
-    /// <summary>Every slot is below this.</summary>
+    /// <summary>The exclusive upper bound of the slots.</summary>
     public int End => _entries.End;
 
     /// <summary>An entry by its slot.</summary>
     public ref WatchEntry this[int slot] => ref _entries[slot];
 
-    /// <summary>Finds what a watcher holds on a path; 0 for nothing.</summary>
+    /// <summary>Returns the slot of a watcher's entry for a path, or 0 if there is none.</summary>
     public int Find(int path, int watcher)
     {
         int slot = _index.First(SlabHash.Of(path, watcher));
@@ -28,7 +28,7 @@ internal sealed class WatchEntries
         return slot;
     }
 
-    /// <summary>Adds a pair that is not there, behind all others of the path.</summary>
+    /// <summary>Adds a new pair at the end of the path's list.</summary>
     public int Add(int path, ref WatchedPath ends, int watcher, ref WatcherHoldings holdings)
     {
         int slot = _entries.Add();

@@ -3,8 +3,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Watches;
 
 /// <summary>
-/// What one watcher holds on one path in one table, in 28 bytes: a million of them is nothing unusual. It is linked into the list of its
-/// path, in the order the watchers came, and into that of its watcher.
+/// One watcher's watches on one path in one table. It takes only 28 bytes, because a million entries are common. Each entry is linked into
+/// its path's list, in registration order, and into its watcher's list.
 /// </summary>
 internal struct WatchEntry : IHashedEntry
 {
@@ -12,7 +12,7 @@ internal struct WatchEntry : IHashedEntry
 
     private int _watcherAndModes;
 
-    /// <summary>The <see cref="WatchedPath"/>.</summary>
+    /// <summary>The slot of the <see cref="WatchedPath"/>.</summary>
     public int Path;
 
     public int PreviousOfPath;
@@ -27,7 +27,7 @@ internal struct WatchEntry : IHashedEntry
         set => _watcherAndModes = (value << ModeBits) | (int)Modes;
     }
 
-    /// <summary>How it is watched.</summary>
+    /// <summary>The watch modes.</summary>
     public WatchModes Modes
     {
         readonly get => (WatchModes)(_watcherAndModes & ((1 << ModeBits) - 1));
@@ -48,13 +48,13 @@ internal struct WatchEntry : IHashedEntry
     public readonly uint Hash => SlabHash.Of(Path, Watcher);
 }
 
-/// <summary>A path that somebody watches; the znode need not exist.</summary>
+/// <summary>A watched path. The znode need not exist.</summary>
 internal struct WatchedPath : IHashedEntry
 {
     /// <summary>The path.</summary>
     public byte[] Text;
 
-    /// <summary>The watch that is there longest.</summary>
+    /// <summary>The oldest watch.</summary>
     public int First;
 
     /// <summary>The newest watch.</summary>

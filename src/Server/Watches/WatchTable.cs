@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Watches;
 
 /// <summary>
-/// One-shot, persistent and recursive watches in two tables, data and child. Events go to the connections while a transaction is applied,
-/// before any reply that could reveal it.
+/// Holds one-shot, persistent and recursive watches in two tables, data and child. Events are sent while a transaction is applied, so they
+/// precede any reply that could reveal the change.
 /// </summary>
 internal sealed class WatchTable
 {
@@ -19,47 +19,47 @@ internal sealed class WatchTable
         _child = new PathWatches(isData: false, _watchers, Figures);
     }
 
-    /// <summary>How many watches there may be.</summary>
+    /// <summary>The limits on the number of watches.</summary>
     public WatchLimits Limits { get; init; } = WatchLimits.None;
 
-    /// <summary>How many connections the changes have reached.</summary>
+    /// <summary>How many connections each change notified.</summary>
     public WatchStatistics Figures { get; } = new();
 
     /// <summary>Pairs of path and connection in both tables.</summary>
     public int Count => _data.Count + _child.Count;
 
-    /// <summary>Pairs in the data table, which is what Apache's word <c>wchs</c> counts.</summary>
+    /// <summary>Pairs in the data table, which Apache's <c>wchs</c> command counts.</summary>
     public int DataCount => _data.Count;
 
     /// <summary>Paths in the data table.</summary>
     public int DataPathCount => _data.PathCount;
 
-    /// <summary>Every slot of a path in the data table is below this; it may change from one look to the next.</summary>
+    /// <summary>The exclusive upper bound of the path slots in the data table. It can change between calls.</summary>
     public int DataPathSlots => _data.PathSlots;
 
-    /// <summary>Slots of what a connection watches in the data table.</summary>
+    /// <summary>Returns the slots of a connection's watches in the data table.</summary>
     public int[] DataEntriesOf(Watcher watcher) => _data.EntriesOf(watcher);
 
-    /// <summary>What became of one of <see cref="DataEntriesOf"/>: its path, or null if it is gone.</summary>
+    /// <summary>Returns the path of a slot from <see cref="DataEntriesOf"/>, or null if the watch was removed.</summary>
     public string? DataPathAt(int entry, Watcher watcher) => _data.PathAt(entry, watcher);
 
-    /// <summary>The path in a slot of the data table, and who watches it; null if the slot is free.</summary>
+    /// <summary>Returns the path in a data table slot and adds its watchers to the list. Returns null if the slot is free.</summary>
     public string? DataPathAt(int slot, List<Watcher> into) => _data.PathAt(slot, into);
 
-    /// <summary>Whether a connection may leave watches that cost so much (<see cref="WatchLimits.CostOf"/>).</summary>
+    /// <summary>Whether a connection can add watches of this total cost (<see cref="WatchLimits.CostOf"/>).</summary>
     public bool HasRoom(Watcher watcher, long more) =>
         watcher.WatchCost <= Limits.PerWatcher - more && Count + _data.Surplus + _child.Surplus <= Limits.Total - more;
 
-    /// <summary>Leaves a one-shot watch for data and existence.</summary>
-    /// <returns>False, and nothing is left, if there is no room for it.</returns>
+    /// <summary>Adds a one-shot watch for data and existence.</summary>
+    /// <returns>False if the watch would exceed a limit and was not added.</returns>
     public bool AddData(Watcher watcher, string path) => Add(_data, watcher, path, WatchModes.Standard);
 
-    /// <summary>Leaves a one-shot watch for the list of children.</summary>
-    /// <returns>False, and nothing is left, if there is no room for it.</returns>
+    /// <summary>Adds a one-shot watch for the list of children.</summary>
+    /// <returns>False if the watch would exceed a limit and was not added.</returns>
     public bool AddChild(Watcher watcher, string path) => Add(_child, watcher, path, WatchModes.Standard);
 
-    /// <summary>Leaves a persistent watch, which stands in both tables.</summary>
-    /// <returns>False, and nothing is left, if there is no room for it.</returns>
+    /// <summary>Adds a persistent watch, which is stored in both tables.</summary>
+    /// <returns>False if the watch would exceed a limit and was not added.</returns>
     public bool AddPersistent(Watcher watcher, string path)
     {
         if (!HasRoom(watcher, 2 * WatchLimits.CostOf(path))
@@ -73,12 +73,12 @@ internal sealed class WatchTable
         return true;
     }
 
-    /// <summary>Leaves a persistent recursive watch. It lives in the data table only, so it never reports changed lists of children.</summary>
-    /// <returns>False, and nothing is left, if there is no room for it.</returns>
+    /// <summary>Adds a persistent recursive watch. It is stored only in the data table, so it never reports NodeChildrenChanged.</summary>
+    /// <returns>False if the watch would exceed a limit and was not added.</returns>
     public bool AddRecursive(Watcher watcher, string path) => Add(_data, watcher, path, WatchModes.PersistentRecursive);
 
     /// <summary>Whether a connection holds watches of a type on a path.</summary>
-    /// <returns>Null for a type that does not exist.</returns>
+    /// <returns>Null if the type is invalid.</returns>
     public bool? Contains(Watcher watcher, string path, WatcherType type)
     {
         if (ModesOf(type) is not { } modes)
@@ -89,7 +89,7 @@ internal sealed class WatchTable
     }
 
     /// <summary>Removes a connection's watches of a type on a path.</summary>
-    /// <returns>Whether there were any; null for a type that does not exist.</returns>
+    /// <returns>Whether any were removed, or null if the type is invalid.</returns>
     public bool? Remove(Watcher watcher, string path, WatcherType type)
     {
         if (ModesOf(type) is not { } modes)
@@ -100,7 +100,7 @@ internal sealed class WatchTable
         return data || child;
     }
 
-    /// <summary>Forgets a connection.</summary>
+    /// <summary>Removes all watches of a connection and releases its number.</summary>
     public void RemoveAll(Watcher watcher)
     {
         _data.RemoveAll(watcher);
@@ -108,12 +108,7 @@ internal sealed class WatchTable
         _watchers.Leave(watcher);
     }
 
-    /// <summary>A znode was created.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="acl">Its access list.</param>
-    /// <param name="parent">The znode above.</param>
-    /// <param name="parentAcl">The access list of that.</param>
-    /// <param name="zxid">The transaction.</param>
+    /// <summary>Fires the watches for a created znode and its parent.</summary>
     public void Created(string path, Acl[] acl, string parent, Acl[] parentAcl, long zxid)
     {
         if (Count == 0)
@@ -123,12 +118,7 @@ internal sealed class WatchTable
         _child.Trigger(parent, WatchEventType.NodeChildrenChanged, parentAcl, zxid, ++_step);
     }
 
-    /// <summary>A znode was deleted. A connection that watches data and children of it gets one event.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="acl">The access list it had.</param>
-    /// <param name="parent">The znode above.</param>
-    /// <param name="parentAcl">The access list of that.</param>
-    /// <param name="zxid">The transaction.</param>
+    /// <summary>Fires the watches for a deleted znode and its parent. Data and child watches on the znode share one event.</summary>
     public void Deleted(string path, Acl[] acl, string parent, Acl[] parentAcl, long zxid)
     {
         if (Count == 0)
@@ -139,7 +129,7 @@ internal sealed class WatchTable
         _child.Trigger(parent, WatchEventType.NodeChildrenChanged, parentAcl, zxid, ++_step);
     }
 
-    /// <summary>The data was set.</summary>
+    /// <summary>Fires the watches for a data change.</summary>
     public void DataChanged(string path, Acl[] acl, long zxid)
     {
         if (Count > 0)

@@ -14,7 +14,7 @@ internal sealed class WatchedPaths
     /// <summary>Number of paths.</summary>
     public int Count => _paths.Count;
 
-    /// <summary>Every slot is below this.</summary>
+    /// <summary>The exclusive upper bound of the slots.</summary>
     public int End => _paths.End;
 
     /// <summary>A path by its slot.</summary>
@@ -23,10 +23,10 @@ internal sealed class WatchedPaths
     /// <summary>The text of a path.</summary>
     public string TextOf(int slot) => Encoding.UTF8.GetString(_paths[slot].Text);
 
-    /// <summary>Finds a path; 0 if nobody watches it.</summary>
+    /// <summary>Returns the slot of a path, or 0 if it is not watched.</summary>
     public int Find(ReadOnlySpan<char> path) => Count == 0 ? 0 : Find(path, HashOf(path));
 
-    /// <summary>Finds a path, or takes it in without any watch.</summary>
+    /// <summary>Returns the slot of a path, and adds the path without watches if it is new.</summary>
     public int FindOrAdd(ReadOnlySpan<char> path)
     {
         uint hash = HashOf(path);
@@ -41,19 +41,19 @@ internal sealed class WatchedPaths
         return slot;
     }
 
-    /// <summary>Forgets a path that nobody watches any more.</summary>
+    /// <summary>Removes a path that has no watches left.</summary>
     public void Remove(int slot)
     {
         _index.Remove(slot);
         _paths.Remove(slot);
     }
 
-    /// <summary>The hash of a path with one name more: so all paths above one are hashed at the cost of one.</summary>
-    /// <param name="above">The hash of the path above; 0 for none.</param>
+    /// <summary>Extends a path's hash by one name, so that one pass over a path hashes all of its ancestors.</summary>
+    /// <param name="above">The hash of the parent path, or 0 for a top-level name.</param>
     /// <param name="name">The name.</param>
     public static uint HashBelow(uint above, ReadOnlySpan<char> name) => SlabHash.Of((int)above, name);
 
-    /// <summary>Finds a path whose hash is known already; 0 if nobody watches it.</summary>
+    /// <summary>Returns the slot of a path with a precomputed hash, or 0 if it is not watched.</summary>
     public int Find(ReadOnlySpan<char> path, uint hash)
     {
         int slot = _index.First(hash);
@@ -68,7 +68,7 @@ internal sealed class WatchedPaths
         return 0;
     }
 
-    /// <summary>Name by name, so that it can be had for every path above as well. The slash in front makes no difference.</summary>
+    /// <summary>Hashes a path name by name, so that each ancestor's hash is an intermediate result. Ignores a leading slash.</summary>
     private static uint HashOf(ReadOnlySpan<char> path)
     {
         uint hash = 0;

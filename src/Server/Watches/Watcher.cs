@@ -2,25 +2,25 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>Somebody who watches: one connection. Its watches go with it.</summary>
+/// <summary>A connection that can hold watches. Its watches are removed when it closes.</summary>
 internal abstract class Watcher
 {
-    /// <summary>The step that this watcher was notified in last: one event per step, however many watches match.</summary>
+    /// <summary>The last step that notified this watcher. It receives one event per step, however many watches match.</summary>
     internal long LastStep { get; set; }
 
-    /// <summary>What it holds in both tables, one for each path and table, and more for long paths.</summary>
+    /// <summary>The cost of the watcher's watches: one per path and table, plus the extra cost of long paths.</summary>
     internal long WatchCost => (long)DataWatches.Count + DataWatches.Surplus + ChildWatches.Count + ChildWatches.Surplus;
 
     /// <summary>Whether it has asked for <see cref="SiblingEvents"/>.</summary>
     internal bool WantsSiblings { get; set; }
 
-    /// <summary>What its watches call it; 0 while it has none.</summary>
+    /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
     internal int Number { get; set; }
 
-    /// <summary>What it holds in the table of data watches.</summary>
+    /// <summary>The watcher's entries in the data table.</summary>
     internal WatcherHoldings DataWatches;
 
-    /// <summary>What it holds in the table of child watches.</summary>
+    /// <summary>The watcher's entries in the child table.</summary>
     internal WatcherHoldings ChildWatches;
 
     /// <summary>Sends one event.</summary>
@@ -29,7 +29,7 @@ internal abstract class Watcher
     /// <param name="zxid">The transaction; -1 for events of re-established watches.</param>
     public abstract void Notify(WatchEventType type, string path, long zxid);
 
-    /// <summary>Whether this connection may read a znode with the given access list.</summary>
+    /// <summary>Whether this connection may read a znode with the given ACL.</summary>
     public abstract bool MayRead(Acl[] acl);
 }
 
@@ -42,7 +42,7 @@ internal struct WatcherHoldings
     /// <summary>The newest entry; 0 for none.</summary>
     internal int First;
 
-    /// <summary>What long paths cost beyond their number.</summary>
+    /// <summary>The extra cost of long paths, in watches.</summary>
     internal long Surplus;
 }
 

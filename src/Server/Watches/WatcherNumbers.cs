@@ -1,15 +1,15 @@
 namespace Coordination.Server.Watches;
 
-/// <summary>Small numbers for those who watch, so that a watch refers to its connection in four bytes. A number is used again.</summary>
+/// <summary>Assigns reusable numbers to watchers, so that a watch entry refers to its connection in four bytes.</summary>
 internal sealed class WatcherNumbers
 {
     private readonly List<Watcher?> _watchers = [null];
     private readonly Stack<int> _free = new();
 
-    /// <summary>The highest number that a watch has room for.</summary>
+    /// <summary>The highest number that fits in a watch entry.</summary>
     private const int Max = (1 << 28) - 1;
 
-    /// <summary>Who has a number.</summary>
+    /// <summary>The watcher with this number.</summary>
     public Watcher this[int number] => _watchers[number]!;
 
     /// <summary>Gives a watcher a number, unless it has one.</summary>
@@ -33,7 +33,7 @@ internal sealed class WatcherNumbers
         watcher.Number = number;
     }
 
-    /// <summary>Takes the number back; nothing may refer to it any more.</summary>
+    /// <summary>Releases a watcher's number. No watch entry may still refer to it.</summary>
     public void Leave(Watcher watcher)
     {
         if (watcher.Number == 0)
