@@ -3,22 +3,22 @@ using System.Text.Unicode;
 
 namespace Coordination.Server.Slabs;
 
-/// <summary>Text kept as UTF-8, half the size of a string, and compared with strings without making one.</summary>
+/// <summary>Stores text as UTF-8, which halves the size of ASCII strings, and compares it with strings without allocating.</summary>
 internal static class CompactText
 {
-    /// <summary>Whether bytes say the same as a text.</summary>
+    /// <summary>Whether UTF-8 bytes encode the given text.</summary>
     public static bool Equals(ReadOnlySpan<byte> bytes, ReadOnlySpan<char> text)
     {
-        // UTF-8 is longer than UTF-16 in units as soon as one character is not ASCII.
+        // Equal lengths can match only for ASCII: any other character takes more UTF-8 bytes than UTF-16 code units.
         if (bytes.Length == text.Length)
             return Ascii.Equals(bytes, text);
         return bytes.Length > text.Length && bytes.Length <= 3 * text.Length && EqualsBeyondAscii(bytes, text);
     }
 
-    /// <summary>How many bytes a text takes.</summary>
+    /// <summary>Returns the size of a text in UTF-8 bytes.</summary>
     public static int SizeOf(ReadOnlySpan<char> text) => Encoding.UTF8.GetByteCount(text);
 
-    /// <summary>The bytes of a text.</summary>
+    /// <summary>Encodes a text as UTF-8.</summary>
     public static byte[] ToBytes(ReadOnlySpan<char> text)
     {
         var bytes = new byte[SizeOf(text)];

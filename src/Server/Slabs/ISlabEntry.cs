@@ -1,18 +1,18 @@
 namespace Coordination.Server.Slabs;
 
-/// <summary>An entry of a <see cref="Slab{T}"/>: one of its fields says, while the slot is empty, which slot was freed before.</summary>
+/// <summary>An entry of a <see cref="Slab{T}"/>. While its slot is free, one of its fields links to the next free slot.</summary>
 internal interface ISlabEntry
 {
-    /// <summary>The link of the list of free slots; of no meaning while the slot is taken, so that it may share a field.</summary>
+    /// <summary>The next slot in the free list. It is unused while the slot is allocated, so it can share a field.</summary>
     int NextFree { get; set; }
 }
 
-/// <summary>An entry that a <see cref="SlabIndex{T}"/> finds.</summary>
+/// <summary>An entry that a <see cref="SlabIndex{T}"/> can index.</summary>
 internal interface IHashedEntry : ISlabEntry
 {
-    /// <summary>The hash of its key; the same as long as it is in the index.</summary>
+    /// <summary>The hash of the entry's key. It must not change while the entry is in the index.</summary>
     uint Hash { get; }
 
-    /// <summary>The link of the list of its bucket. Only the index writes it.</summary>
+    /// <summary>The next entry in the same bucket. Only the index writes it.</summary>
     int NextInBucket { get; set; }
 }

@@ -1,10 +1,10 @@
 namespace Coordination.Server.Slabs;
 
 /// <summary>
-/// Structs in numbered slots. Entries refer to each other by slot, four bytes instead of an object and a pointer, and the collector walks
-/// a few large arrays instead of millions of objects. It grows by chunks: nothing is copied but the first of them while it is small, so no
-/// add is dear, and a slab with little in it takes little. Slot 0 is never taken and stands for "none": fields that nobody has set mean
-/// nothing. A reference to an entry is good until the next add.
+/// Stores structs in numbered slots. Entries refer to each other by four-byte slot numbers, so the garbage collector traces a few large
+/// arrays instead of millions of objects. The slab grows by chunks and copies only the first, while it is small. Every add is therefore
+/// cheap, and a small slab uses little memory. Slot 0 is never allocated and means "none", so a zeroed field refers to nothing. A reference
+/// to an entry is valid until the next add.
 /// </summary>
 internal sealed class Slab<T>
     where T : struct, ISlabEntry
@@ -17,16 +17,16 @@ internal sealed class Slab<T>
     private int _end = 1;
     private int _free;
 
-    /// <summary>Slots that are taken.</summary>
+    /// <summary>The number of allocated slots.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Every slot that was ever taken is below this. It may fall: who walks over slots asks again before each.</summary>
+    /// <summary>The exclusive upper bound of the slots. It can decrease, so an enumeration must read it before each slot.</summary>
     public int End => _end;
 
     /// <summary>The entry in a slot.</summary>
     public ref T this[int slot] => ref _chunks[slot >> ChunkBits][slot & (ChunkSize - 1)];
 
-    /// <summary>Takes a slot; its entry is all zero.</summary>
+    /// <summary>Allocates a slot with a zeroed entry.</summary>
     public int Add()
     {
         Count++;
@@ -46,7 +46,7 @@ internal sealed class Slab<T>
         return _end++;
     }
 
-    /// <summary>Frees a slot, and the memory with the last one.</summary>
+    /// <summary>Frees a slot. Freeing the last one releases the slab's memory.</summary>
     public void Remove(int slot)
     {
         if (--Count == 0)

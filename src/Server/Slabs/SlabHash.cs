@@ -1,21 +1,21 @@
 namespace Coordination.Server.Slabs;
 
 /// <summary>
-/// Hashes for a <see cref="SlabIndex{T}"/>. Text is hashed with a key that is drawn anew in every process, so that nobody can choose names
-/// that collide; therefore no hash, and no order that follows from one, may leave the process.
+/// Hash functions for a <see cref="SlabIndex{T}"/>. Text is hashed with a random per-process key, so that clients cannot choose colliding
+/// names. Hashes, and any order derived from them, must therefore never leave the process.
 /// </summary>
 internal static class SlabHash
 {
     /// <summary>The hash of a text.</summary>
     public static uint Of(ReadOnlySpan<char> text) => (uint)string.GetHashCode(text, StringComparison.Ordinal);
 
-    /// <summary>The hash of a text below something that has a number.</summary>
+    /// <summary>The hash of a number and a text, such as a parent's slot and a child's name.</summary>
     public static uint Of(int number, ReadOnlySpan<char> text) => Mix(Of(text) ^ ((uint)number * 0x9E3779B1));
 
     /// <summary>The hash of a pair of numbers.</summary>
     public static uint Of(int left, int right) => Mix(((uint)left * 0x9E3779B1) ^ ((uint)right * 0x85EBCA77));
 
-    /// <summary>Spreads what differs in any bits over all bits; different numbers stay different.</summary>
+    /// <summary>Mixes the bits so that each input bit affects all output bits. Distinct inputs give distinct results.</summary>
     private static uint Mix(uint value)
     {
         value ^= value >> 16;

@@ -3,10 +3,9 @@ using System.Numerics;
 namespace Coordination.Server.Slabs;
 
 /// <summary>
-/// Finds the entries of a slab by hash. The buckets grow one at a time with the entries (linear hashing), so that no add stops the server
-/// to rehash a million others. The order inside a bucket reaches nobody: it is only ever searched for one entry.
+/// A hash index over the entries of a slab. It adds buckets one at a time (linear hashing), so no add pauses the server to rehash a million
+/// entries. The order within a bucket is not observable, because a bucket is only searched for a single entry.
 /// </summary>
-/// <param name="slab">Where the entries are.</param>
 internal sealed class SlabIndex<T>(Slab<T> slab)
     where T : struct, IHashedEntry
 {
@@ -18,7 +17,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
     private uint _split;
     private int _count;
 
-    /// <summary>The first entry of the bucket of a hash, 0 for none; the others follow through <see cref="IHashedEntry.NextInBucket"/>.</summary>
+    /// <summary>The first entry in a hash's bucket, or 0. The rest follow through <see cref="IHashedEntry.NextInBucket"/>.</summary>
     public int First(uint hash) => _count == 0 ? 0 : Bucket(BucketOf(hash));
 
     /// <summary>Adds an entry.</summary>
@@ -35,7 +34,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
             SplitBucket();
     }
 
-    /// <summary>Takes an entry out, and gives up the memory with the last one.</summary>
+    /// <summary>Removes an entry. Removing the last one releases the index's memory.</summary>
     public void Remove(int slot)
     {
         ref T entry = ref slab[slot];
@@ -60,7 +59,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
         }
     }
 
-    /// <summary>Makes buckets for that many entries at once, while there is none; more come with more entries.</summary>
+    /// <summary>Preallocates buckets for this many entries, if the index is empty. The index can still grow.</summary>
     public void Reserve(int count)
     {
         if (_count != 0 || count <= ChunkSize)
@@ -82,7 +81,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
 
     private ref int Bucket(uint bucket) => ref _chunks[bucket >> ChunkBits]![bucket & (ChunkSize - 1)];
 
-    /// <summary>Divides the next bucket between itself and a new one behind all others.</summary>
+    /// <summary>Splits the next bucket, moving some of its entries to a new last bucket.</summary>
     private void SplitBucket()
     {
         uint upper = _mask + 1;
