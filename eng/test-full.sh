@@ -24,7 +24,7 @@ prepare_slow_suite() {
     local runtime
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
     eng/install-peers.sh && eng/install-helm.sh && eng/build-release.sh && dotnet build tests/Slow/Slow.sln &&
-        dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
+        Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
 }
 
 if [ "$*" != fast ]; then
