@@ -34,6 +34,10 @@ public sealed class PlantedTests
         [56] = MemoryScenarios.FullTree,
         [57] = MemoryScenarios.PausedFollowers,
         [58] = FailoverScenarios.UnreachableWinner,
+        [70] = IdentityScenarios.UncommittedIdentity,
+        [71] = IdentityScenarios.ReusedEpoch,
+        [72] = StandaloneScenarios.BusyLock,
+        [73] = StandaloneScenarios.BusyLock,
     };
 
     /// <summary>Number, within how many runs it must be found, by which rules, and what it is.</summary>

@@ -1,0 +1,73 @@
+using Coordination.Protocol;
+using Coordination.Simulation.Clients;
+using Coordination.Simulation.Ensemble;
+
+namespace Coordination.Simulation.Scenarios;
+
+/// <summary>Scenarios in which members must tell whether two histories are the same one.</summary>
+internal static class IdentityScenarios
+{
+    /// <summary>Fails if an identity counts before it is committed, because the first leader is then refused as foreign.</summary>
+    public static readonly Scenario UncommittedIdentity = new("The first leader logs an identity alone, and the others choose another", static stage =>
+    {
+        SimulatedWorld world = stage.World;
+        foreach (SimulatedServer server in world.Servers)
+            server.Start();
+        SimulatedServer first = stage.RequireNextLeader();
+        stage.Isolate(first.Sid);
+        foreach (PeerWire wire in world.Network.Wires.Where(wire => wire.AtLeader.Server == first))
+            world.Network.Break(wire);
+        stage.Until("the leader has logged its identity", () => first.Shadow.Durable.Counter > 0);
+        if (Array.TrueForAll(world.Servers, server => server == first || server.Shadow.Last.Counter == 0))
+            world.Probes.Hit("scenario-identity-stranded");
+
+        stage.Kill(first.Sid);
+        stage.Heal();
+        foreach (SimulatedClient client in world.Clients)
+            client.Start();
+        stage.Commit(10);
+        stage.Start(first.Sid);
+        stage.RequireAllToServe();
+    })
+    {
+        Marks = ["scenario-identity-stranded"],
+    };
+
+    /// <summary>
+    /// Fails if two epochs with the same number are not told apart. The run and its twin leave the first epoch at the same transaction and
+    /// begin the second at different times. The twin commits less, so by its zxids alone its history looks like a prefix.
+    /// </summary>
+    public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static stage =>
+    {
+        Stage twin = new(new SimulatedWorld(stage.World.Plan));
+        foreach ((Stage each, int downTicks) in ((Stage, int)[])[(stage, 3), (twin, 1)])
+        {
+            each.Begin();
+            each.Commit(20);
+            for (long sid = 1; sid <= 3; sid++)
+                each.Kill(sid);
+            each.Pass(downTicks);
+            each.Start(2);
+            each.Start(3);
+            each.UntilAllServe();
+        }
+
+        twin.Start(1);
+        twin.UntilAllServe();
+        twin.Commit(10);
+        twin.Pass(1);
+        DiskCopy disk = twin.CopyDisk(1);
+        Zxid last = disk.Shadow.Last;
+        stage.Until("the ensemble has passed the twin", () => stage.World.Committed.Last > last);
+        if (stage.World.Committed.Last.Epoch == last.Epoch)
+            stage.World.Probes.Hit("scenario-epoch-reused");
+
+        stage.Server(1).BecomeStranger(disk);
+        stage.Start(1);
+        stage.Pass(20);
+        stage.Commit(5);
+    })
+    {
+        Marks = ["scenario-epoch-reused", "LeaderRefused"],
+    };
+}

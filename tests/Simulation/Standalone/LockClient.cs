@@ -1,0 +1,109 @@
+using System.Net;
+using Coordination.Protocol;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Persistence;
+
+namespace Coordination.Simulation.Standalone;
+
+/// <summary>A client of a <see cref="StandaloneServer"/> that takes one lock, releases it and queues again.</summary>
+internal sealed class LockClient
+{
+    /// <summary>How many clients contend at most.</summary>
+    public const int MaxCount = 4;
+
+    private const string Parent = "/lock";
+
+    // In microseconds: the delay, the rounding of its timer and one fsync for each client.
+    private const int ReplyLimit = ((CommitDelay.MaxDelay + 1) * 1000) + (MaxCount * StandaloneServer.MaxSyncTime);
+
+    private readonly StandaloneServer _server;
+    private readonly Queue<LockClient> _queue;
+    private readonly Chance _chance;
+    private readonly ClientLink _link;
+    private Action? _onReply;
+    private int _xid;
+    private int _replies;
+
+    /// <summary>Connects and starts to contend.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="number">Distinguishes the client's znode from those of all other clients.</param>
+    /// <param name="queue">The contenders in order. It replaces the watches that real clients use.</param>
+    /// <param name="chance">Decides the network's delays and how long the lock is held.</param>
+    public LockClient(StandaloneServer server, int number, Queue<LockClient> queue, Chance chance)
+    {
+        (_server, _queue, _chance) = (server, queue, chance);
+        _link = new ClientLink(number, new IPEndPoint(IPAddress.Loopback, 40_000)) { Owner = this };
+        server.Turn(replica => replica.Accept(_link));
+        Send(null, new ConnectRequest(0, 0, 40_000, 0, new byte[16], false), () =>
+            Send(OpCode.Create, new CreateRequest(Parent, [], Acl.Open, CreateMode.Persistent), Enqueue));
+    }
+
+    /// <summary>The highest zxid that a reply has shown.</summary>
+    public Zxid Seen { get; private set; }
+
+    private string Path => $"{Parent}/{_link.Id}";
+
+    /// <summary>Takes the reply from the connection. It must not show anything that is not durable.</summary>
+    public void Receive()
+    {
+        if (_link.Output.Length == 0)
+            return;
+
+        if (_xid > 0)
+        {
+            var reader = new JuteReader(_link.Output.WrittenSpan[sizeof(int)..]);
+            ReplyHeader header = ReplyHeader.Read(ref reader);
+            Seen = new Zxid(header.Zxid);
+            if (header.Xid != _xid || (header.Error != ErrorCode.Ok && _xid > 1))
+                throw new ViolationException("D1", $"request {_xid} of client {_link.Id} is answered with {header}");
+            if (Seen > _server.Durable)
+                throw new ViolationException("Z5", $"a reply shows {Seen}, and the log is durable up to {_server.Durable}");
+        }
+
+        _link.Output.Clear();
+        _replies++;
+        Action next = _onReply!;
+        _onReply = null;
+        next();
+    }
+
+    private void Enqueue() => Send(OpCode.Create, new CreateRequest(Path, [], Acl.Open, CreateMode.Ephemeral), () =>
+    {
+        _queue.Enqueue(this);
+        if (_queue.Count == 1)
+            Hold();
+    });
+
+    // Most holders release soon enough to share an fsync with the delayed create. Some outlast the delay.
+    private void Hold() => _server.Later(_chance.Happens(900) ? _chance.Below(300) : _chance.Below(20_000), () =>
+        Send(OpCode.Delete, new DeleteRequest(Path, -1), () =>
+        {
+            _queue.Dequeue();
+            if (_queue.TryPeek(out LockClient? next))
+                next.Hold();
+            Enqueue();
+        }));
+
+    private void Send<T>(OpCode? code, T record, Action onReply)
+        where T : IJuteRecord<T>
+    {
+        using FrameBuffer buffer = new();
+        var writer = new JuteWriter(buffer);
+        if (code is { } operation)
+            new RequestHeader(++_xid, operation).Write(ref writer);
+        record.Write(ref writer);
+        writer.Flush();
+        byte[] frame = buffer.WrittenSpan.ToArray();
+        _onReply = onReply;
+        _server.Later(_chance.Between(10, 60), () =>
+        {
+            int replies = _replies;
+            _server.Turn(replica => replica.Receive(_link, frame));
+            _server.Later(ReplyLimit, () =>
+            {
+                if (_replies == replies)
+                    throw new ViolationException("L3", $"client {_link.Id} has waited {ReplyLimit} µs for a reply");
+            });
+        });
+    }
+}

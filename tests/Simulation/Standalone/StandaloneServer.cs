@@ -1,0 +1,133 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Peers;
+using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Storage;
+using Coordination.Server.Threading;
+using Coordination.Simulation.Disk;
+using Coordination.Simulation.Ensemble;
+
+namespace Coordination.Simulation.Standalone;
+
+/// <summary>One process of a standalone server: the real replica, <see cref="CommitDelay"/> and storage on a simulated disk and clock.</summary>
+internal sealed class StandaloneServer : IDisposable
+{
+    /// <summary>The longest fsync, in microseconds.</summary>
+    public const int MaxSyncTime = 400;
+
+    private readonly SimulatedWorld _world;
+    private readonly Chance _chance;
+    private readonly MonotonicClock _clock;
+    private readonly CommitDelay _delay;
+    private readonly StorageEngine _storage;
+    private readonly Replica _replica;
+    private readonly Queue<LogBatch> _unsynced = [];
+    private long _diskIdleAt;
+    private bool _isUp = true;
+
+    /// <summary>Recovers from the disk.</summary>
+    public StandaloneServer(SimulatedWorld world, SimulatedDisk disk, Chance chance)
+    {
+        (_world, _chance) = (world, chance);
+        _clock = new MonotonicClock(new SimulatedTime(world));
+        _delay = new CommitDelay(_clock);
+        _storage = StorageEngine.Open(disk, new StorageOptions { DataDirectory = "/data", PreAllocSizeKiB = 0, Random = chance.ToRandom() });
+        RecoveredState state = StateRebuild.Run(_storage.Recovery, out _);
+        if (_storage.Recovery.Snapshot is null)
+        {
+            using SnapshotFileWriter file = _storage.BeginSnapshot(state.LastZxid);
+            new ReceivedState(state).WriteTo(file);
+        }
+
+        Durable = Proposed = state.LastZxid;
+        _replica = new Replica(new ReplicaOptions { TickMilliseconds = 2000, SessionIdSeedMilliseconds = _clock.Now.WallMilliseconds }, state);
+    }
+
+    /// <summary>The last transaction that is fsynced.</summary>
+    public Zxid Durable { get; private set; }
+
+    /// <summary>The last transaction that the replica has proposed.</summary>
+    public Zxid Proposed { get; private set; }
+
+    /// <summary>Whether a create is being held back.</summary>
+    public bool IsDelaying => _delay.DueAt != long.MaxValue;
+
+    /// <summary>Runs an action after some microseconds, unless the process has ended by then.</summary>
+    public void Later(long microseconds, Action action) => _world.Events.Add(_world.Now + microseconds, new SimulatedEvent(EventKind.Call, null, () =>
+    {
+        if (_isUp)
+            action();
+    }));
+
+    /// <summary>Gives the replica an input and carries out its effects.</summary>
+    public void Turn(Action<Replica> input, bool isStopping = false)
+    {
+        _replica.BeginTurn(_clock.Now);
+        input(_replica);
+        _replica.CompleteTurn();
+        ReplicaOutbox outbox = _replica.Outbox;
+        if (outbox.Log.Entries is [.., var last])
+            Proposed = last.Zxid;
+
+        bool wasDelaying = IsDelaying;
+        _delay.Apply(outbox.Log, outbox.JoinsQueue, isStopping);
+        if (IsDelaying && !wasDelaying)
+            Later((_delay.DueAt * 1000) - _world.Now, () => Turn(static _ => { }));
+        if (wasDelaying && !IsDelaying)
+            _world.Probes.Hit(outbox.Log.Entries.Count > 1 ? "scenario-fsync-shared" : "scenario-delay-expired");
+        if (outbox.Log.Entries.Count > 0)
+            Submit(outbox.Log);
+        foreach (ClientLink link in outbox.Dirty)
+            ((LockClient)link.Owner!).Receive();
+        outbox.Clear();
+    }
+
+    /// <summary>Stops gracefully, which writes everything that was proposed.</summary>
+    public void Stop()
+    {
+        Turn(static _ => { }, isStopping: true);
+        while (_unsynced.Count > 0)
+            Sync();
+        _storage.Close();
+    }
+
+    /// <summary>Ends the process.</summary>
+    public void Dispose()
+    {
+        _isUp = false;
+        _storage.Dispose();
+    }
+
+    private void Submit(LogBatch log)
+    {
+        LogBatch batch = new();
+        for (int i = 0; i < log.Entries.Count; i++)
+            batch.Add(log.Entries[i].Zxid, log[i]);
+        _unsynced.Enqueue(batch);
+        _diskIdleAt = Math.Max(_diskIdleAt, _world.Now) + _chance.Between(20, _chance.Of(100, MaxSyncTime));
+        Later(_diskIdleAt - _world.Now, Sync);
+    }
+
+    private void Sync()
+    {
+        LogBatch batch = _unsynced.Dequeue();
+        using FrameBuffer bytes = batch.Bytes;
+        Zxid last = Durable;
+        foreach (LogEntrySpan entry in batch.Entries)
+            last = entry.Zxid == last.Next ? entry.Zxid : throw new ViolationException("Z8", $"the log continues with {entry.Zxid} after {last}");
+        _storage.AppendAndFlush(batch);
+        Durable = last;
+        _world.Mix((ulong)last.Value);
+        Turn(replica => replica.LogPersisted(last));
+    }
+
+    private sealed class SimulatedTime(SimulatedWorld world) : TimeProvider
+    {
+        public override long TimestampFrequency => 1_000_000;
+
+        public override long GetTimestamp() => world.Now;
+
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(SimulatedWorld.Epoch + (world.Now / 1000));
+    }
+}
