@@ -13,6 +13,9 @@ public enum MemberKind
 
     /// <summary>Our server of release 0.1.0.</summary>
     Released,
+
+    /// <summary>Our server of release 0.1.1. Only the full suite builds it.</summary>
+    LatestRelease,
 }
 
 /// <summary>How an ensemble of server processes is to be started.</summary>

@@ -226,7 +226,12 @@ public sealed class ProgramMember
 
     private RunningProcess StartOwn(ProcessOptions process)
     {
-        IReadOnlyList<string> command = Kind == MemberKind.Released ? ServerProgram.ReleasedCommand() : ServerProgram.Command;
+        IReadOnlyList<string> command = Kind switch
+        {
+            MemberKind.Released => ServerProgram.ReleasedCommand(),
+            MemberKind.LatestRelease => ServerProgram.ReleasedCommand("0.1.1"),
+            _ => ServerProgram.Command,
+        };
         return Start(command[0], [.. command.Skip(1), ConfigurationFile, .. Properties()], process);
     }
 

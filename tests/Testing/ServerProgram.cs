@@ -12,17 +12,18 @@ public static class ServerProgram
             ? [published]
             : [Host(), Path.Combine(AppContext.BaseDirectory, "Coordination.Server.dll")];
 
-    /// <summary>The server of release 0.1.0, which <c>eng/build-release.sh</c> builds. Without it, the running test is skipped.</summary>
+    /// <summary>The server of a release, which <c>eng/build-release.sh</c> builds. Without it, the running test is skipped.</summary>
+    /// <param name="version">The release.</param>
     /// <returns>The program and its first arguments.</returns>
-    public static IReadOnlyList<string> ReleasedCommand()
+    public static IReadOnlyList<string> ReleasedCommand(string version = "0.1.0")
     {
-        const string Missing = "The released server is not built. Run eng/build-release.sh.";
-        string server = Path.GetFullPath(ReleasedFiles.PathOf("../../artifacts/release/Server/Coordination.Server.dll"));
+        string missing = $"The released server is not built. Run eng/build-release.sh {version}.";
+        string server = Path.GetFullPath(ReleasedFiles.PathOf($"../../artifacts/release/{version}/Server/Coordination.Server.dll"));
         if (File.Exists(server))
             return [Host(), server];
 
         bool isRequired = Environment.GetEnvironmentVariable(Peers.RequiredVariable) == "1";
-        throw new FileNotFoundException(isRequired ? Missing : Peers.SkipToken + Missing, server);
+        throw new FileNotFoundException(isRequired ? missing : Peers.SkipToken + missing, server);
     }
 
     private static string Host() =>

@@ -53,7 +53,7 @@ internal sealed class VersionedLocks : IAsyncDisposable
 
     private sealed class ReleaseContext : AssemblyLoadContext
     {
-        private static readonly string Folder = Path.GetFullPath(ReleasedFiles.PathOf("..", "..", "artifacts", "release", "Recipes"));
+        private static readonly string Folder = Path.GetFullPath(ReleasedFiles.PathOf("..", "..", "artifacts", "release", "0.1.0", "Recipes"));
 
         protected override Assembly? Load(AssemblyName assemblyName)
         {

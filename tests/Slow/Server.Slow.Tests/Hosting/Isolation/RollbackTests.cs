@@ -1,0 +1,17 @@
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting.Isolation;
+
+/// <summary>An ensemble moves between the latest release and the current code, one member at a time, while clients write.</summary>
+public sealed class RollbackTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_upgrade_and_its_rollback_under_load_lose_no_write_and_no_session(bool leaderFirst) =>
+        RollingChange.VerifyAsync(leaderFirst, MemberKind.LatestRelease, MemberKind.Own, MemberKind.LatestRelease);
+
+    [Fact]
+    public Task A_new_ensemble_can_move_to_the_latest_release_and_back() =>
+        RollingChange.VerifyAsync(leaderFirst: false, MemberKind.Own, MemberKind.LatestRelease, MemberKind.Own);
+}
