@@ -3,13 +3,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The participants of a double barrier as one of them sees them.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The barrier's path.</param>
-/// <param name="enough">How many open the door.</param>
+/// <summary>Manages one participant's znode in a double barrier, and tracks the other participants.</summary>
 internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int enough)
 {
-    /// <summary>The child that stands for the open door.</summary>
+    /// <summary>The name of the child that marks the barrier as open.</summary>
     public const string Ready = "ready";
 
     private const int AnyVersion = -1;
@@ -25,9 +22,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>The zxid at which this participant's round opened. Leaving does not wait for later arrivals.</summary>
     public long EnteredAt { get; set; }
 
-    /// <summary>The children that may be participants, in ordinal order. A nested barrier is among them too.</summary>
-    /// <param name="children">The children.</param>
-    /// <returns>Their names.</returns>
+    /// <summary>Returns the names of the children that may be participants, in ordinal order. Nested barriers are included.</summary>
     public static List<string> Of(ZnodeChildren children) => [.. children.Names.Where(static child => child != Ready)];
 
     /// <summary>Whether enough of the children are participants. A nested barrier is not ephemeral and does not count.</summary>
@@ -126,7 +121,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 ZnodeChildren children = await context.Client.GetChildrenAsync(path, cancellationToken);
                 List<string> present = Of(children);
 
-                // Gone with its session, and so out already: those who are there may wait for the next meeting.
+                // The znode was deleted with its session, so this participant has already left. The others may belong to the next round.
                 if (inside is null && !present.Contains(Own.Name))
                     break;
 
@@ -164,8 +159,9 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         bool IsInside(ZnodeStat member) => member.EphemeralOwner != 0 && member.Czxid <= EnteredAt;
     }
 
-    /// <summary>Leaves without waiting. Never throws: what could not be confirmed goes on in the client.</summary>
-    /// <returns>A task.</returns>
+    /// <summary>
+    /// Leaves without waiting for the others. Never throws: the client retries an unconfirmed deletion in the background.
+    /// </summary>
     public async Task WithdrawAsync()
     {
         try
@@ -205,7 +201,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (!children.Names.Contains(Ready) || !await TryCloseAsync(children, cancellationToken))
                     return;
 
-                // Curator and kazoo participants may have arrived meanwhile and taken the old znode for their own.
+                // Curator and kazoo participants may have arrived meanwhile and mistaken the old ready znode for that of their round.
                 List<string> arrived = Of(await context.Client.GetChildrenAsync(path, cancellationToken));
                 if (await AreEnoughAsync(arrived, cancellationToken))
                     await TryOpenAsync(path / arrived[0], default, cancellationToken);

@@ -3,8 +3,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>A participant that has entered a double barrier.</summary>
-/// <param name="context">The client, clock and logger.</param>
-/// <param name="members">The participants.</param>
 internal sealed class BarrierStay(RecipeContext context, BarrierMembers members) : IBarrierStay
 {
     private int _left;

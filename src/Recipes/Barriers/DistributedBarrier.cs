@@ -4,9 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Layout: the znode itself, persistent; closed while it is there.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The znode.</param>
+/// <summary>Layout: one persistent znode. The barrier is closed while it exists.</summary>
 internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) : IDistributedBarrier
 {
     private static readonly CreateOptions WithParents = new() { CreateParents = true };
@@ -50,7 +48,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
             catch (OutcomeUnknownException)
             {
-                // Looks whether it happened.
+                // The next iteration checks whether the znode was deleted.
             }
         }
     }

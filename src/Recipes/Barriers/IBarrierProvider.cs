@@ -22,9 +22,7 @@ public interface IBarrierProvider
     IDistributedDoubleBarrier CreateDoubleBarrier(string name, int participants);
 }
 
-/// <summary>The barriers of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The path above all names.</param>
+/// <summary>Creates barriers by name for one client.</summary>
 internal sealed class BarrierProvider(RecipeContext context, ZnodePath basePath) : IBarrierProvider
 {
     public IDistributedBarrier CreateBarrier(string name) => new DistributedBarrier(context, LockName.ToPath(basePath, name));

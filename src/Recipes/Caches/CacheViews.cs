@@ -14,23 +14,17 @@ internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
 
     private CacheViews(ZnodePath root) => _root = root;
 
-    /// <summary>Follows a path.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="root">The uppermost znode.</param>
-    /// <param name="scope">How far below it.</param>
-    /// <returns>Whole views; the first when everything has been read once.</returns>
+    /// <summary>Watches a path and emits complete views. The first view follows the initial read.</summary>
     public static IObservable<ZnodeCacheView> Follow(ICoordinationClient client, ZnodePath root, CacheScope scope)
     {
-        // One znode needs no watch on all that is below it.
+        // A single znode does not need a recursive watch.
         if (scope == CacheScope.Node)
             return client.Observe(root).Select(static view => Of(view));
 
         return Observe(() => client.ObserveTree(root, OptionsOf(scope)), () => new CacheViews(root));
     }
 
-    /// <summary>The depth that belongs to a scope.</summary>
-    /// <param name="scope">The scope.</param>
-    /// <returns>Options for observing a tree.</returns>
+    /// <summary>Returns the tree watch options for a scope.</summary>
     public static TreeObserveOptions OptionsOf(CacheScope scope) => new()
     {
         MaxDepth = scope switch
@@ -41,10 +35,7 @@ internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
         },
     };
 
-    /// <summary>Merges an undelivered view into a newer one.</summary>
-    /// <param name="waiting">The older.</param>
-    /// <param name="newer">The newer.</param>
-    /// <returns>The newer one, which still tells of the end of a gap.</returns>
+    /// <summary>Merges an undelivered view into a newer one, so that the subscriber still learns of a resync.</summary>
     public static ZnodeCacheView Merge(ZnodeCacheView waiting, ZnodeCacheView newer) =>
         newer.With(ObservableReading.Merge(waiting.Freshness, newer.Freshness));
 

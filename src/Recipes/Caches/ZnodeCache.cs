@@ -45,7 +45,7 @@ internal sealed class ZnodeCache : IZnodeCache, IDisposable
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>For a container that is disposed synchronously.</summary>
+    /// <summary>Supports a service container that is disposed synchronously.</summary>
     public void Dispose()
     {
         _subscription.Dispose();

@@ -30,18 +30,14 @@ internal sealed class Acquisition : IDisposable
     /// <summary>The span, or null if there is no listener.</summary>
     public Activity? Activity { get; }
 
-    /// <summary>Whether the trace of the holder is still wanted.</summary>
+    /// <summary>Whether the span still needs a link to the holder's trace.</summary>
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 
-    /// <summary>Begins.</summary>
-    /// <param name="context">What recipes work with.</param>
-    /// <param name="recipe">The name in metrics.</param>
-    /// <param name="path">What is asked for.</param>
-    /// <returns>Dispose it when the answer is there.</returns>
+    /// <summary>Starts measuring an acquisition. Dispose the result when the acquisition ends.</summary>
     public static Acquisition Begin(RecipeContext context, string recipe, ZnodePath path) => new(context, recipe, path);
 
-    /// <summary>Notes who is waited for.</summary>
-    /// <param name="holder">The data of the holder's znode as text; null if it has left.</param>
+    /// <summary>Records the identity and trace of the holder that the caller waits for.</summary>
+    /// <param name="holder">The data of the holder's znode as text, or null if that znode is gone.</param>
     public void WaitsFor(string? holder)
     {
         _linked = true;
@@ -54,10 +50,7 @@ internal sealed class Acquisition : IDisposable
             Activity?.AddLink(new(trace));
     }
 
-    /// <summary>Notes success.</summary>
-    /// <typeparam name="THold">What was acquired.</typeparam>
-    /// <param name="hold">The handle, or null if it was not acquired.</param>
-    /// <returns>The hold.</returns>
+    /// <summary>Records the outcome and returns <paramref name="hold"/>, which is null if the acquisition failed.</summary>
     public THold? Ended<THold>(THold? hold)
         where THold : class
     {
@@ -76,7 +69,7 @@ internal sealed class Acquisition : IDisposable
         }
         catch (Exception)
         {
-            // There is nowhere to tell it.
+            // A failing listener must not affect the recipe.
         }
     }
 

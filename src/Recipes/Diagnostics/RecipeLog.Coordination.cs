@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
-/// <content>3400 values, 3410 partitions, 3420 queues.</content>
+/// <content>Event IDs: 3400 values, 3410 partitions, 3420 queues.</content>
 internal static partial class RecipeLog
 {
     [LoggerMessage(3400, LogLevel.Warning, "Ignoring an unreadable update of the shared value {Path} and keeping the last value. {Reason}")]

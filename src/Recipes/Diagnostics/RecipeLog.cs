@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
-/// <summary>Every log line of the recipes. Numbers are stable: 3000 contenders, 3100 leadership, 3200 configuration, 3300 discovery.</summary>
+/// <summary>The recipes' log events. IDs are stable: 3000 contenders, 3100 leadership, 3200 configuration, 3300 discovery.</summary>
 internal static partial class RecipeLog
 {
     [LoggerMessage(3000, LogLevel.Debug, "Acquired {Path} with fencing token {FencingToken}.")]

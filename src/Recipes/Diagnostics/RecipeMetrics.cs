@@ -18,7 +18,7 @@ internal sealed class RecipeMetrics
         HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600],
     };
 
-    /// <summary>For recipes made from a client without dependency injection.</summary>
+    /// <summary>The metrics of recipes that are created from a client without dependency injection.</summary>
     public static readonly RecipeMetrics Shared = new(new Meter(MeterName));
 
     /// <summary>Measures nothing.</summary>
@@ -58,26 +58,17 @@ internal sealed class RecipeMetrics
             "coordination.discovery.broken_entries", "{entry}", "Number of service entries skipped because they could not be parsed.");
     }
 
-    /// <summary>How the end of a wait is called.</summary>
-    /// <param name="acquired">Whether it ended with a hold.</param>
-    /// <returns>The value of <c>coordination.outcome</c>.</returns>
+    /// <summary>Returns the value of the tag <c>coordination.outcome</c>.</summary>
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
 
-    /// <summary>Records a finished wait.</summary>
-    /// <param name="recipe">One of <see cref="RecipeNames"/>.</param>
-    /// <param name="acquired">Whether it ended with a hold.</param>
-    /// <param name="elapsed">How long it took.</param>
+    /// <summary>Records the duration of a wait. <paramref name="recipe"/> is one of <see cref="RecipeNames"/>.</summary>
     public void Waited(string recipe, bool acquired, TimeSpan elapsed) =>
         Record(_wait, elapsed, Tag("coordination.recipe", recipe), Tag("coordination.outcome", Outcome(acquired)));
 
-    /// <summary>Records the end of a hold.</summary>
-    /// <param name="recipe">One of <see cref="RecipeNames"/>.</param>
-    /// <param name="elapsed">How long it was held.</param>
+    /// <summary>Records how long a lock, lease or leadership was held.</summary>
     public void Held(string recipe, TimeSpan elapsed) => Record(_hold, elapsed, Tag("coordination.recipe", recipe));
 
-    /// <summary>Counts a hold that was lost.</summary>
-    /// <param name="recipe">One of <see cref="RecipeNames"/>.</param>
-    /// <param name="cause">Why.</param>
+    /// <summary>Counts a lock, lease or leadership that was lost.</summary>
     public void Lost(string recipe, HoldLoss cause) =>
         Count(_lost, Tag("coordination.recipe", recipe), Tag("coordination.cause", cause switch
         {
@@ -97,7 +88,7 @@ internal sealed class RecipeMetrics
         }
         catch (Exception)
         {
-            // A listener is broken, and there is nowhere to tell it.
+            // A failing listener must not affect the recipe.
         }
     }
 
@@ -109,7 +100,7 @@ internal sealed class RecipeMetrics
         }
         catch (Exception)
         {
-            // As above.
+            // A failing listener must not affect the recipe.
         }
     }
 

@@ -15,12 +15,12 @@ internal static class RecipeNames
     /// <summary>A lease of a semaphore.</summary>
     public const string Semaphore = "semaphore";
 
-    /// <summary>The lock behind which those wait who want a lease.</summary>
+    /// <summary>The entry lock that clients hold while they wait for a semaphore lease.</summary>
     public const string SemaphoreDoor = "semaphore_door";
 
-    /// <summary>Several locks at once; each of them also counts as <see cref="Lock"/> when its hold ends.</summary>
+    /// <summary>A composite lock. Each of its locks also counts as <see cref="Lock"/> when it is released or lost.</summary>
     public const string CompositeLock = "composite_lock";
 
-    /// <summary>A term of an election, whatever its layout.</summary>
+    /// <summary>A leadership term, in any election layout.</summary>
     public const string Latch = "latch";
 }

@@ -6,7 +6,6 @@ namespace Coordination.Recipes;
 /// Wraps the application's logger and swallows its exceptions. Recipes log between related steps and on background threads, where an
 /// exception could prevent a release or end the process.
 /// </summary>
-/// <param name="inner">The application's log.</param>
 internal sealed class ShieldedLogger(ILogger inner) : ILogger
 {
     /// <inheritdoc/>
@@ -46,7 +45,7 @@ internal sealed class ShieldedLogger(ILogger inner) : ILogger
         }
         catch (Exception)
         {
-            // There is nowhere to tell it.
+            // The logger itself failed, so the error cannot be reported.
         }
     }
 }

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Registers once the application has started and listens; withdraws when it is asked to stop, and lets it serve on for the drain delay
-/// before any server of the host closes its port.
+/// Registers the service once the application has started listening, and deregisters it on shutdown. It then delays the shutdown by the
+/// drain delay, so that the host's servers keep serving callers that still list the instance.
 /// </summary>
 internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServiceRegistration, IDisposable
 {
@@ -67,7 +67,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
             if (instance.Name != present.Name || instance.Id != present.Id || instance.ServiceType != present.ServiceType)
                 throw new ArgumentException("An update cannot change the Name, Id or ServiceType of an instance.", nameof(instance));
 
-            // One that is not ready yet is advertised as it was described last.
+            // If the instance is not ready yet, this description is used when it registers.
             _instance = instance;
             return _registration?.UpdateAsync(instance, cancellationToken) ?? ValueTask.CompletedTask;
         }
@@ -105,7 +105,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         await WithdrawAsync();
     }
 
-    /// <summary>For a container that is disposed synchronously: withdraws in the background.</summary>
+    /// <summary>Supports a service container that is disposed synchronously. Deregistration continues in the background.</summary>
     public void Dispose()
     {
         foreach (CancellationTokenRegistration hook in _hooks)
@@ -161,7 +161,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
     }
 
-    /// <summary>Takes the instance off the list for as long as it is not ready.</summary>
+    /// <summary>Deregisters the instance until it is ready again.</summary>
     private async Task RetractAsync(InvalidOperationException reason)
     {
         ServiceRegistration? registration;
@@ -201,7 +201,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         catch (OperationCanceledException)
         {
-            // The application stops.
+            // The application is stopping.
         }
         catch (Exception e)
         {
@@ -210,8 +210,8 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
     }
 
-    /// <summary>Asks the health checks.</summary>
-    /// <returns>Null if the service is ready.</returns>
+    /// <summary>Runs the readiness checks.</summary>
+    /// <returns>The reason that the service is not ready, or null if it is ready.</returns>
     private async Task<InvalidOperationException?> WhyNotReadyAsync(HealthCheckService checks, string tag)
     {
         try
@@ -225,7 +225,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         catch (Exception e) when (!_stop.IsCancellationRequested)
         {
-            // What a check throws is part of the report. This one could not even be made, which may pass like any other trouble.
+            // The report includes exceptions that checks throw, so a check could not be created. That failure may be transient too.
             _context.Logger.ReadinessUnknown(_service, e);
             return new($"The readiness checks could not be run: {e.Message}", e);
         }
@@ -247,7 +247,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
     {
         await _stop.CancelAsync();
 
-        // Whatever became of it: what is listed must go.
+        // Deregister even if the readiness loop failed.
         await _readiness.ConfigureAwait(Patience.Unthrowing);
         ServiceRegistration? registration;
         lock (_gate)
@@ -262,7 +262,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         else if (_retractedAt is { } since)
         {
-            // Rollouts make an instance unready and stop it a moment later: callers may list it still.
+            // A rollout makes an instance unready and stops it a moment later, when callers may still list it.
             await Task.Delay(LockTimeout.Left(_options.DrainDelay, _context.Time.GetElapsedTime(since)), _context.Time);
         }
 

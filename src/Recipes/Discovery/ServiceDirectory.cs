@@ -4,9 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Layout: <c>&lt;base&gt;/&lt;service&gt;/&lt;instance id&gt;</c>, data = JSON, that of Curator's x-discovery.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The base.</param>
+/// <summary>Uses the layout of Curator's x-discovery: JSON data at <c>&lt;base&gt;/&lt;service&gt;/&lt;instance id&gt;</c>.</summary>
 internal sealed class ServiceDirectory(RecipeContext context, ZnodePath basePath) : IServiceDirectory
 {
     private static readonly TreeObserveOptions OneLevel = new() { MaxDepth = 1 };
@@ -59,8 +57,8 @@ internal sealed class ServiceDirectory(RecipeContext context, ZnodePath basePath
     }
 
     /// <summary>
-    /// Reads one entry. A broken one must never hide the healthy ones. The id is the znode's name: of the sequential type the JSON has what
-    /// stands before the number, the same for all of them.
+    /// Parses one entry, or returns null, so that a broken entry never hides the others. The ID comes from the znode's name, because the
+    /// JSON of a sequential instance contains only the prefix, which several instances can share.
     /// </summary>
     private ServiceInstance? Read(Znode znode)
     {

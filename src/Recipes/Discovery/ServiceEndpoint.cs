@@ -4,14 +4,14 @@ using System.Net.Sockets;
 
 namespace Coordination.Recipes;
 
-/// <summary>Finds out what address to advertise.</summary>
+/// <summary>Determines the address and ports that a service advertises.</summary>
 internal static class ServiceEndpoint
 {
-    /// <summary>Describes the instance.</summary>
+    /// <summary>Builds the instance to register.</summary>
     /// <param name="service">The service's name.</param>
     /// <param name="id">The instance's id.</param>
-    /// <param name="options">What was asked for.</param>
-    /// <param name="urls">Where the application listens, as far as it could say.</param>
+    /// <param name="options">The registration options.</param>
+    /// <param name="urls">The URLs that the application listens on, if known.</param>
     /// <param name="now">The time of registration.</param>
     /// <param name="isLocal">Whether callers are expected on this machine, so that a loopback URL is useful.</param>
     /// <param name="configured">The URLs that have a name in the web server's configuration.</param>
@@ -38,7 +38,7 @@ internal static class ServiceEndpoint
             service, options, [.. urls.Where(IsOnNetwork).Select(Parse).OrderBy(url => special.Contains(url.Port))], isLocal);
         string? host = listening.Select(HostOf).FirstOrDefault(static name => name is not null);
 
-        // An instance has one address, and both ports must be open there. One that was set stands for them all.
+        // An instance has one address, so both ports must be open on it. A configured address applies to all URLs.
         if (options.Address is null && host is not null)
             listening = Array.FindAll(listening, url => (HostOf(url) ?? host) == host);
 
@@ -63,12 +63,9 @@ internal static class ServiceEndpoint
     public static Uri? TryParse(string? url) =>
         url is not null && IsOnNetwork(url) && Uri.TryCreate(ReplaceWildcard(url), UriKind.Absolute, out Uri? uri) ? uri : null;
 
-    /// <summary>Describes an instance that has no socket. It is listed without a port, so that no caller tries to connect to it.</summary>
-    /// <param name="service">The service's name.</param>
-    /// <param name="id">The instance's id.</param>
-    /// <param name="options">What was asked for.</param>
-    /// <param name="now">The time of registration.</param>
-    /// <returns>The instance.</returns>
+    /// <summary>
+    /// Describes an instance that has no socket. It is registered without a port, so that no caller tries to connect to it.
+    /// </summary>
     public static ServiceInstance Unaddressed(string service, string id, ServiceRegistrationOptions options, DateTimeOffset now) => new()
     {
         Name = service,
@@ -102,10 +99,10 @@ internal static class ServiceEndpoint
         Uri? AtInstance(Uri url) => (instance with { Port = url.Port, SslPort = url.Port }).FindEndpoint(url.Scheme);
     }
 
-    /// <summary>Leaves out loopback, unless there is nothing else and it is meant.</summary>
+    /// <summary>Excludes loopback URLs, unless there are no others and the service is local or has a configured address.</summary>
     private static Uri[] Reachable(string service, ServiceRegistrationOptions options, Uri[] listening, bool isLocal)
     {
-        // A port that is open on another address only would be of no use beside the one that was set.
+        // Callers use the configured address, so a port that is open only on another address is useless.
         if (options.Address is { } set && Array.Exists(listening, url => HostOf(url) == set))
             return Array.FindAll(listening, url => (HostOf(url) ?? set) == set);
 
@@ -119,13 +116,15 @@ internal static class ServiceEndpoint
                 + $"Listen on a network address, use the Development environment, or set {nameof(options.Address)} to register it anyway.");
     }
 
-    /// <summary>Kestrel also lists sockets and pipes of the system, as <c>http://unix:/path</c> and <c>http://pipe:/name</c>.</summary>
+    /// <summary>
+    /// Excludes Unix sockets and named pipes, which Kestrel lists as <c>http://unix:/path</c> and <c>http://pipe:/name</c>.
+    /// </summary>
     private static bool IsOnNetwork(string url) =>
         !url.Contains("://unix:/", StringComparison.OrdinalIgnoreCase) && !url.Contains("://pipe:/", StringComparison.OrdinalIgnoreCase);
 
     private static Uri Parse(string url) => new(ReplaceWildcard(url));
 
-    /// <summary>Servers write a wildcard that is no host to <see cref="Uri"/>.</summary>
+    /// <summary>Replaces the wildcard hosts <c>*</c> and <c>+</c>, which <see cref="Uri"/> rejects.</summary>
     private static string ReplaceWildcard(string url) => url
         .Replace("://*:", "://0.0.0.0:", StringComparison.Ordinal)
         .Replace("://+:", "://0.0.0.0:", StringComparison.Ordinal);
@@ -140,7 +139,7 @@ internal static class ServiceEndpoint
         return any ? null : host;
     }
 
-    /// <summary>The first address of this machine that others can use, as Curator chooses it; its host name if there is none.</summary>
+    /// <summary>Returns this machine's first non-loopback IPv4 address, as Curator does, or its host name if there is none.</summary>
     private static string OwnAddress() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(static i => i.OperationalStatus == OperationalStatus.Up && i.NetworkInterfaceType != NetworkInterfaceType.Loopback)
         .SelectMany(static i => i.GetIPProperties().UnicastAddresses)

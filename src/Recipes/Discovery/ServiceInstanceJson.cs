@@ -6,8 +6,9 @@ using System.Text.Json;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The bytes of an instance: Curator's field order without white space when writing, anything a Java peer may have written when reading.
-/// An unknown <c>serviceType</c> makes Java's query of a whole service fail, so the writer knows the four texts only.
+/// Serializes service instances. The writer uses Curator's field order without white space, and the reader accepts anything that a Java
+/// client may write. An unknown <c>serviceType</c> makes Curator's query for the whole service fail, so only the four known values are
+/// written.
 /// </summary>
 internal static class ServiceInstanceJson
 {
@@ -31,17 +32,17 @@ internal static class ServiceInstanceJson
         writer.WriteString("serviceType"u8, NameOf(instance.ServiceType));
         WriteUriSpec(writer, instance.UriSpec);
 
-        // Curator's default ("compatible mode") leaves the field out, and old readers refuse it.
+        // Curator omits the field by default ("compatible mode"), and old readers reject it.
         if (!instance.Enabled)
             writer.WriteBoolean("enabled"u8, false);
         WriteEndpoints(writer, instance.Endpoints);
         writer.WriteEndObject();
     });
 
-    /// <summary>Reads an instance: any order of fields, unknown ones ignored, missing ones by their defaults.</summary>
-    /// <param name="json">The data of the znode.</param>
-    /// <returns>The instance.</returns>
-    /// <exception cref="JsonException">It is no instance.</exception>
+    /// <summary>
+    /// Parses an instance. Fields can be in any order. Unknown fields are ignored, and missing fields get their defaults.
+    /// </summary>
+    /// <exception cref="JsonException">The data is not a valid instance.</exception>
     public static ServiceInstance Read(ReadOnlyMemory<byte> json)
     {
         using var document = JsonDocument.Parse(json);
@@ -72,15 +73,10 @@ internal static class ServiceInstanceJson
         }
     }
 
-    /// <summary>A JSON string of a text.</summary>
-    /// <param name="text">The text.</param>
-    /// <returns>With its quotes.</returns>
+    /// <summary>Returns the text as a quoted JSON string.</summary>
     public static string Quote(string text) => Encoding.UTF8.GetString(Build(writer => writer.WriteStringValue(text)));
 
-    /// <summary>An object with the class name as its first member, where Java wants it.</summary>
-    /// <param name="members">The other members.</param>
-    /// <param name="className">The class name.</param>
-    /// <returns>The JSON text.</returns>
+    /// <summary>Returns the JSON of an object with <c>@class</c> added as its first property, where Java clients expect it.</summary>
     public static string WithClass(JsonElement members, string className) => Encoding.UTF8.GetString(Build(writer =>
     {
         writer.WriteStartObject();

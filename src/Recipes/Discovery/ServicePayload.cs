@@ -62,7 +62,7 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
         }
         catch (Exception)
         {
-            // Constructors, setters and converters of the application say in their own way what they do not take.
+            // The application's constructors, setters and converters can reject a value with any exception type.
             return default;
         }
     }
@@ -82,11 +82,12 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
     /// <returns>The value of <see cref="Json"/>.</returns>
     public override string ToString() => Json;
 
-    /// <summary>Looks for something in an object.</summary>
-    /// <typeparam name="T">What is looked for.</typeparam>
-    /// <param name="look">Looks for it.</param>
+    /// <summary>Extracts a value from a payload that is a JSON object.</summary>
+    /// <typeparam name="T">The type of the value.</typeparam>
+    /// <param name="look">Reads the value from the object.</param>
     /// <returns>
-    /// The default if it is not there, if the payload is no object, or if a text in it is none to .NET: JSON may have half a surrogate pair.
+    /// The default if the value is missing, the payload is not an object, or a string is not valid UTF-16. JSON can contain an unpaired
+    /// surrogate.
     /// </returns>
     internal T? Find<T>(Func<JsonElement, T?> look)
     {
@@ -104,9 +105,7 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
         }
     }
 
-    /// <summary>Takes over what was read.</summary>
-    /// <param name="element">The value.</param>
-    /// <returns>Null for JSON null.</returns>
+    /// <summary>Creates a payload from parsed JSON. Returns null for a JSON null.</summary>
     internal static ServicePayload? From(JsonElement element) => element.ValueKind switch
     {
         JsonValueKind.Null or JsonValueKind.Undefined => null,

@@ -3,7 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Layout: <c>&lt;base&gt;/&lt;service&gt;/&lt;instance id&gt;</c>, data = JSON, kept in being as any persistent node.</summary>
+/// <summary>
+/// Maintains an instance's JSON at <c>&lt;base&gt;/&lt;service&gt;/&lt;instance id&gt;</c> with a <see cref="PersistentNode"/>.
+/// </summary>
 internal sealed class ServiceRegistration : IServiceRegistration
 {
     private readonly RecipeContext _context;
@@ -14,7 +16,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
 
     public ServiceRegistration(RecipeContext context, ZnodePath basePath, ServiceInstance instance)
     {
-        // Its name would end in the server's number, which no restart and no other instance could find again.
+        // The server would append a sequence number to the name, so the znode could not be found again after a restart.
         if (instance.ServiceType is ServiceType.DynamicSequential)
             throw new ArgumentException(
                 $"Cannot register a {nameof(ServiceType.DynamicSequential)} instance. Use {nameof(ServiceType.Dynamic)} instead.",
@@ -54,7 +56,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
                 throw new ArgumentException("An update cannot change the Name, Id or ServiceType of an instance.", nameof(instance));
             _wish = instance;
 
-            // Under the lock, so that of two updates the later one is also the one that stays.
+            // Start the write under the lock, so that the later of two concurrent updates is the one that is stored.
             written = _node.SetAsync(Serialize(instance), CancellationToken.None).AsTask();
         }
 

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>What can be known of a registration before the application listens.</summary>
+/// <summary>Validates the parts of a registration that are known before the application listens.</summary>
 internal static class ServiceRegistrationRules
 {
     /// <summary>The message for an application that has neither a web server nor a configured port.</summary>
@@ -13,9 +13,7 @@ internal static class ServiceRegistrationRules
     // Neither delay is useful at this length, and it is what a bare number in the configuration turns into.
     private static readonly TimeSpan OneDay = TimeSpan.FromDays(1);
 
-    /// <summary>Says what would keep the service from being found.</summary>
-    /// <param name="options">What was asked for.</param>
-    /// <returns>Null if nothing does.</returns>
+    /// <summary>Validates the options. Returns the error message, or null if they are valid.</summary>
     public static string? Violation(ServiceRegistrationOptions options)
     {
         if (ZnodePath.Violation(options.BasePath) is { } reason)

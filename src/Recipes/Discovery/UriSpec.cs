@@ -73,9 +73,10 @@ public sealed record UriSpec(IReadOnlyList<UriPart> Parts)
     /// <inheritdoc/>
     public override int GetHashCode() => Parts.Aggregate(0, static (hash, part) => HashCode.Combine(hash, part));
 
-    /// <summary>Java writes scoped IPv6 addresses (<c>fe80::1%eth0</c>): without zone and in brackets they are a host.</summary>
-    /// <param name="address">The address as registered.</param>
-    /// <returns>What stands in a URI.</returns>
+    /// <summary>
+    /// Formats an address as the host of a URI. An IPv6 address gets brackets and loses the zone that Java clients write
+    /// (<c>fe80::1%eth0</c>).
+    /// </summary>
     internal static string HostOf(string? address)
     {
         if (address is null || !address.Contains(':', StringComparison.Ordinal) || address.StartsWith('['))

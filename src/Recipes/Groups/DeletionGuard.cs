@@ -4,19 +4,19 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Tells when a znode that is there goes. A stream of views cannot: a znode that comes and goes before it has looked leaves no trace there,
-/// for it was absent before and is absent now.
+/// Reports the deletion of an existing znode. A stream of views cannot do that reliably: if the znode is created and deleted between two
+/// reads, both views show it as absent.
 /// </summary>
 /// <param name="context">The client and the clock.</param>
 /// <param name="path">The znode.</param>
-/// <param name="onGone">Called when it is gone, and when the session is lost, whose successor may have its znode already.</param>
+/// <param name="onGone">
+/// Called when the znode is deleted. Also called when the session is lost, because the next session may already have re-created the znode.
+/// </param>
 internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Action onGone)
 {
     private bool _isWatching;
 
-    /// <summary>Watches, unless that is being done. Never throws.</summary>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>A task that does not need to be awaited.</returns>
+    /// <summary>Starts watching, unless a watch is already active. Never throws, so the task does not need to be awaited.</summary>
     public async Task WatchAsync(CancellationToken cancellationToken)
     {
         if (Interlocked.Exchange(ref _isWatching, true))

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Layout: <c>&lt;path&gt;/&lt;id&gt;</c>, ephemeral, data = what the member says about itself.</summary>
+/// <summary>Layout: one ephemeral <c>&lt;path&gt;/&lt;id&gt;</c> per member, which contains the data that the member publishes.</summary>
 internal sealed class Group : IGroup
 {
     private static readonly PersistentNodeOptions Membership = new();

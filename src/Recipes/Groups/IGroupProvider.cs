@@ -30,9 +30,7 @@ public interface IGroupProvider
     IPartitioner CreatePartitioner(string name, IEnumerable<string> partitions, LockOptions? options = null);
 }
 
-/// <summary>The groups of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The path above all names.</param>
+/// <summary>Creates groups, persistent nodes and partitioners by name for one client.</summary>
 internal sealed class GroupProvider(RecipeContext context, ZnodePath basePath) : IGroupProvider
 {
     public IGroup CreateGroup(string name) => new Group(context, LockName.ToPath(basePath, name));

@@ -6,26 +6,19 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Which handle of a client keeps which path. On the servers they cannot be told apart, for all ephemeral znodes of a client belong to one
-/// session: without this two handles for one path would overwrite each other for ever. Nor does a number of a transaction tell it, since a
-/// session that a client resumes brings znodes along that no living handle has created.
+/// Records which handle of a client maintains each path, so that two handles do not overwrite each other's data forever. The server cannot
+/// distinguish them, because all ephemeral znodes of a client belong to one session. The czxid cannot either: a resumed session can own
+/// znodes that no current handle created.
 /// </summary>
 internal static class KeptPaths
 {
     private static readonly ConditionalWeakTable<ICoordinationClient, ConcurrentDictionary<ZnodePath, object>> Handles = [];
 
-    /// <summary>Takes a path, unless another handle has it.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="handle">The handle.</param>
-    /// <returns>Whether the handle has it now.</returns>
+    /// <summary>Reserves a path unless another handle has reserved it. Returns whether this handle has the reservation.</summary>
     public static bool TryTake(ICoordinationClient client, ZnodePath path, object handle) =>
         ReferenceEquals(Handles.GetOrCreateValue(client).GetOrAdd(path, handle), handle);
 
-    /// <summary>Gives a path back, for the next handle.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="handle">The handle; nothing happens if it has not taken the path.</param>
+    /// <summary>Releases a path for the next handle. Does nothing if this handle has not reserved it.</summary>
     public static void GiveBack(ICoordinationClient client, ZnodePath path, object handle) =>
         Handles.GetOrCreateValue(client).TryRemove(new(path, handle));
 }

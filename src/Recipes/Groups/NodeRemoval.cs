@@ -3,11 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The end of a persistent node: its znode is deleted if it is still the handle's.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The znode.</param>
-/// <param name="claim">Which one is the handle's.</param>
-/// <param name="ephemeral">Whether it goes with the session.</param>
+/// <summary>Deletes the znode of a disposed persistent node, if it still belongs to the handle.</summary>
 internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeClaim claim, bool ephemeral)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -19,7 +15,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
     public Task Refused => _refused.Task;
 
     /// <summary>Deletes the znode.</summary>
-    /// <returns>Completes when none of the handle's is there.</returns>
+    /// <returns>A task that completes when the handle's znode no longer exists.</returns>
     public async Task RunAsync()
     {
         if (!await IsStillOursAsync())
@@ -34,7 +30,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
             context.Logger.ReleaseUnconfirmed(path, e);
             _refused.TrySetResult();
 
-            // The client goes on with it, and would delete the next handle's node.
+            // The client keeps retrying the delete. Wait for it, or it could delete the next handle's znode.
             await context.Client.WaitUntilDeletedAsync(path, CancellationToken.None);
         }
     }
@@ -46,7 +42,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
         {
             try
             {
-                // A create that was cut short is seen by this, whichever server is asked.
+                // After the sync, any server shows the result of a create that was interrupted.
                 await context.Client.SyncAsync(path, CancellationToken.None);
                 if (ephemeral)
                     return await context.Client.ExistsAsync(path, CancellationToken.None) is { } stat && claim.IsOwned(stat);

@@ -7,20 +7,17 @@ namespace Coordination.Recipes;
 /// Keeps a TTL znode from expiring by periodically writing a child, which does not trigger data watches on the znode. As in Curator's
 /// PersistentTtlNode, the child is <c>&lt;path&gt;/touch</c> and has the same TTL.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The znode.</param>
-/// <param name="timeToLive">How long it lives without a sign.</param>
 internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan timeToLive)
 {
-    /// <summary>Timers know no longer waits than some weeks.</summary>
+    /// <summary>Caps the delay, because timers support at most 49 days.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromDays(1);
 
     private readonly ZnodePath _touch = path / "touch";
     private readonly CreateOptions _create = new() { TimeToLive = timeToLive };
 
-    /// <summary>Gives signs of life until it is cancelled or the client is closed. Never throws.</summary>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>A task that does not need to be awaited.</returns>
+    /// <summary>
+    /// Touches the znode until it is canceled or the client is closed. Never throws, so the task does not need to be awaited.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
@@ -39,7 +36,7 @@ internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan 
         }
     }
 
-    /// <returns>False if it is to be tried again before it is too late.</returns>
+    /// <returns>False if the touch failed and must be retried before the znode expires.</returns>
     private async Task<bool> TryTouchAsync(CancellationToken cancellationToken)
     {
         try

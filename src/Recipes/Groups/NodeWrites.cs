@@ -7,10 +7,6 @@ namespace Coordination.Recipes;
 /// The writes of a persistent node. After one lost reply, the znode is checked immediately. A second one in a row suggests that the write
 /// itself breaks the shared connection, so the caller gets the error and retries later.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The znode.</param>
-/// <param name="options">How long it lives.</param>
-/// <param name="claim">Is told what was created, and what may have been.</param>
 internal sealed class NodeWrites(RecipeContext context, ZnodePath path, PersistentNodeOptions options, NodeClaim claim)
 {
     private readonly CreateOptions _create = new()
@@ -23,23 +19,17 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     private byte[]? _written;
     private bool _lacksReply;
 
-    /// <summary>The znode is as it shall be: whatever was lost has done no harm.</summary>
+    /// <summary>Forgets an earlier lost reply, because the znode has reached the desired state.</summary>
     public void Settled() => _lacksReply = false;
 
     /// <summary>
     /// Whether the znode needs no write. A shared znode keeps the data that was written last, or its handles would overwrite each other
     /// forever. The first write is always made, and restarts the TTL.
     /// </summary>
-    /// <param name="znode">The znode as just read.</param>
-    /// <param name="data">The wanted data.</param>
-    /// <returns>Whether it is as it shall be.</returns>
     public bool Suffices(Znode znode, byte[] data) =>
         options.TimeToLive is null ? znode.Data.Span.SequenceEqual(data) : ReferenceEquals(_written, data);
 
-    /// <summary>Creates the znode.</summary>
-    /// <param name="data">Its data.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>False if the path is to be looked at again.</returns>
+    /// <summary>Creates the znode. Returns false if the caller must read the path again.</summary>
     public async Task<bool> TryCreateAsync(byte[] data, CancellationToken cancellationToken)
     {
         claim.Expect(context.Client.Session.Id);
@@ -65,10 +55,7 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
         }
     }
 
-    /// <summary>Replaces the data.</summary>
-    /// <param name="data">The data.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>False if the path is to be looked at again.</returns>
+    /// <summary>Replaces the data. Returns false if the caller must read the path again.</summary>
     public async Task<bool> TrySetAsync(byte[] data, CancellationToken cancellationToken)
     {
         try

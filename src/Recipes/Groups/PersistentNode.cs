@@ -99,7 +99,7 @@ internal sealed class PersistentNode : IPersistentNode
         await Task.Run(work);
     }
 
-    /// <summary>An object of its own also if it is empty: by that the last wish is known.</summary>
+    /// <summary>Allocates a new array even for empty data, because updates are compared by reference.</summary>
     private static byte[] Copy(ReadOnlyMemory<byte> data)
     {
         byte[] copy = GC.AllocateUninitializedArray<byte>(data.Length);
@@ -137,7 +137,7 @@ internal sealed class PersistentNode : IPersistentNode
         await _loop;
         try
         {
-            // After the loop, so that no create of ours can come later than this.
+            // The loop has ended, so this handle cannot create the znode again after the delete.
             if (_options.TimeToLive is null && _mayBeOurs)
                 await _end.RunAsync();
         }
@@ -147,13 +147,13 @@ internal sealed class PersistentNode : IPersistentNode
         }
         catch (ObjectDisposedException)
         {
-            // The client is closed: the end of its session deletes the znode, unless it goes with none.
+            // The client is closed. The end of its session deletes the znode only if it is ephemeral.
             if (!_options.Ephemeral)
                 _context.Logger.NodeLeftBehind(Path);
         }
         finally
         {
-            // Not before: what is deleted here must not be the next handle's.
+            // Release the path only now, so that the delete cannot remove the next handle's znode.
             KeptPaths.GiveBack(_context.Client, Path, this);
         }
 
@@ -176,7 +176,7 @@ internal sealed class PersistentNode : IPersistentNode
         }
         catch (OperationCanceledException)
         {
-            // Disposed.
+            // The handle was disposed.
         }
         catch (ObjectDisposedException)
         {
@@ -241,7 +241,7 @@ internal sealed class PersistentNode : IPersistentNode
         _ = (_guard ??= new(_context, Path, Wake)).WatchAsync(_stop.Token);
     }
 
-    /// <summary>One step after another towards the wish.</summary>
+    /// <summary>Creates, updates or replaces the znode until it is in the desired state.</summary>
     /// <returns>True if the znode is in the desired state; false if another owner's znode blocks the path.</returns>
     private async Task<bool> ReconcileAsync(byte[] data, CancellationToken cancellationToken)
     {

@@ -15,7 +15,7 @@ internal enum ContenderFamily
     KazooLease,
 }
 
-/// <summary>What the name of a znode says about its role.</summary>
+/// <summary>The recipe, mode and sequence number that the name of a contender's znode implies.</summary>
 internal readonly record struct ContenderShape(ContenderFamily Family, LockMode Mode, int Sequence, bool IsBare)
 {
     private const int KazooPrefixLength = 32;

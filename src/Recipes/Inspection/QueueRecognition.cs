@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>Groups contenders into locks and elections, and determines which of them hold.</summary>
+/// <summary>Groups contenders into locks and elections, and determines which of them are holders.</summary>
 internal sealed class QueueRecognition
 {
     private const string KazooDoorSuffix = "-__lock__";
@@ -27,7 +27,9 @@ internal sealed class QueueRecognition
         }
     }
 
-    /// <summary>The lock at which the waiters of a kazoo semaphore queue. It stays after the first acquisition.</summary>
+    /// <summary>
+    /// Returns the path of a kazoo semaphore's entry lock, where its waiters queue. The znode stays after the first acquisition.
+    /// </summary>
     public static ZnodePath KazooDoorOf(ZnodePath semaphore) => new(semaphore.Value + KazooDoorSuffix);
 
     public static bool IsRelevant(ZnodePath path, in ZnodeStat stat) => IsKazooDoor(path) || ContenderShape.Of(path, stat) is not null;
@@ -36,7 +38,8 @@ internal sealed class QueueRecognition
     {
         var recognition = new QueueRecognition(znodes);
 
-        // Semaphores come first, and kazoo's locks last, because each takes the groups that would otherwise count as locks of their own.
+        // Process semaphores first and kazoo's locks last, because an earlier recipe absorbs groups that would otherwise be reported as
+        // separate locks.
         (ZnodePath Parent, ContenderFamily Family)[] keys = [.. recognition._groups.Keys.OrderBy(static key => key.Family switch
         {
             ContenderFamily.Lease or ContenderFamily.KazooLease => 0,
@@ -62,7 +65,7 @@ internal sealed class QueueRecognition
     private static ContenderView View(Entry entry, LockMode mode, bool holds) =>
         new(entry.Znode.Path, Encoding.UTF8.GetString(entry.Znode.Data.Span), entry.Znode.Stat, mode, holds);
 
-    /// <summary>A writer that is downgrading and the reader that it becomes share a sequence number, and both hold.</summary>
+    /// <summary>A downgrading writer and the reader that it becomes share a sequence number, and both are holders.</summary>
     private static LockDescription Queue(ZnodePath path, RecipeKind kind, ContenderNaming naming, List<Entry> entries)
     {
         List<Entry> ordered = InOrder(entries);
@@ -75,8 +78,8 @@ internal sealed class QueueRecognition
     }
 
     /// <summary>
-    /// The limit is not stored. In Curator's layout, the first waiter holds the door and has already created its lease, so a lease that the
-    /// door's holder created after it took the door is still waiting.
+    /// The semaphore's limit is not stored. In Curator's layout, the first waiter holds the entry lock and has already created its lease. A
+    /// lease is therefore still waiting if that lock's holder created it after taking the lock.
     /// </summary>
     private static LockDescription Semaphore(ZnodePath path, ContenderNaming naming, List<Entry> leases, List<Entry> door)
     {
@@ -103,7 +106,7 @@ internal sealed class QueueRecognition
             ContenderFamily.Lease =>
                 Semaphore(parent.Parent, ContenderNaming.Curator, entries, Remove(parent.Parent / "locks", ContenderFamily.Mutex)),
 
-            // Without the door, znodes with such names are the members of a double barrier or of a group.
+            // Without the entry lock, znodes with such names are the members of a double barrier or a group.
             ContenderFamily.KazooLease => _kazooDoors.Contains(KazooDoorOf(parent))
                 ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooDoorOf(parent), ContenderFamily.Kazoo))
                 : null,

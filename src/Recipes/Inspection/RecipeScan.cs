@@ -6,7 +6,7 @@ namespace Coordination.Recipes.Inspection;
 /// <summary>One walk through a subtree. It keeps only the znodes that may belong to a recipe.</summary>
 internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions options)
 {
-    /// <summary>Hides the round trips, and bounds the memory that responses take.</summary>
+    /// <summary>Pipelining hides the round trips, and the limit bounds the memory that responses use.</summary>
     private const int MaxInFlight = 128;
 
     public List<Znode> Relevant { get; } = [];
@@ -28,7 +28,7 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
         {
-            // Its state is the newest that is available.
+            // Continue with the read-only server's state, which is the newest available.
         }
 
         for (int scanned = 0; pending.Count > 0; options.Progress?.Report(scanned))

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>Tells the registrations of service instances from other JSON documents.</summary>
+/// <summary>Distinguishes service registrations from other JSON documents.</summary>
 internal static class ServiceRecognition
 {
     public static List<ServiceDescription> Describe(IEnumerable<Znode> znodes) =>

@@ -15,7 +15,7 @@ namespace Coordination.Recipes;
 /// </remarks>
 public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
-    // What a stopped body may take to wind up where no host says how long.
+    // How long disposal waits for ExecuteAsync after the grace period, when no host shutdown timeout applies.
     private static readonly TimeSpan WindUpTime = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
@@ -80,12 +80,13 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         _latch?.Cleanups.BeginShutdown();
         await _stop.CancelAsync();
 
-        // The successor leads as soon as the term is resigned. Where the host has waited in vain, it is already.
+        // Wait for the work first, because the next leader starts as soon as this one resigns. If the host's wait timed out, the service
+        // has already resigned.
         if (!_isLate)
         {
             await _loop.WaitAsync(_options.GracePeriod + WindUpTime, _time).ConfigureAwait(Patience.Unthrowing);
 
-            // A container disposes it once for each way to resolve it.
+            // A container disposes the service once for each registration, so wait only the first time.
             _isLate = !_loop.IsCompleted;
         }
 
@@ -101,11 +102,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Gives the service what it takes part with.</summary>
-    /// <param name="latch">Its own latch.</param>
-    /// <param name="logger">The log.</param>
-    /// <param name="time">The clock of delays.</param>
-    /// <param name="options">Delays.</param>
+    /// <summary>Supplies the latch and the other dependencies that the service needs to take part in the election.</summary>
     internal void Attach(LeaderLatch latch, ILogger logger, TimeProvider time, ElectedServiceOptions options)
     {
         _latch = latch;
@@ -129,7 +126,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
             _logger?.ElectedServiceLate(GetType().Name);
         }
 
-        // Begun in any case, waited for only as long as the host does.
+        // Always start resigning, but wait only until the host's shutdown timeout.
         if (_latch is not null)
         {
             await _latch.DisposeAsync().AsTask().WaitAsync(cancellationToken)
@@ -158,7 +155,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The host stops.
+            // The host is stopping.
         }
         catch (Exception e)
         {
@@ -186,7 +183,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
         catch (OperationCanceledException) when (ends.IsCancellationRequested || term.EndRequestedToken.IsCancellationRequested)
         {
-            // The term or the host ended: what the body was asked for.
+            // The work stopped as requested, because the term ended or the host is stopping.
         }
         catch (Exception e)
         {

@@ -3,7 +3,7 @@ namespace Coordination.Recipes;
 /// <summary>Provides the options that are common to all election participants.</summary>
 public abstract class ElectionOptions
 {
-    // Timers take no more than 2^32 milliseconds, which is a little longer.
+    // Timers support at most 2^32 milliseconds, which is just over 49 days.
     private protected static readonly TimeSpan LongestTime = TimeSpan.FromDays(49);
 
     private protected ElectionOptions()
@@ -28,8 +28,8 @@ public abstract class ElectionOptions
     /// </summary>
     public TimeSpan? MaximumTerm { get; set; }
 
-    /// <summary>Says what makes no sense.</summary>
-    /// <returns>Null if everything does.</returns>
+    /// <summary>Validates the options.</summary>
+    /// <returns>The error message, or null if the options are valid.</returns>
     internal virtual string? Violation()
     {
         if (MaximumTerm <= TimeSpan.Zero || MaximumTerm > LongestTime)

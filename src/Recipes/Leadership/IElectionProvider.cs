@@ -18,9 +18,7 @@ public interface IElectionProvider
     ILeaderLatch CreateLeaderLatch(string name, LeaderLatchOptions? options = null);
 }
 
-/// <summary>The elections of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The path above all names.</param>
+/// <summary>Creates election participants by name for one client.</summary>
 internal sealed class ElectionProvider(RecipeContext context, ZnodePath basePath) : IElectionProvider
 {
     public ILeaderLatch CreateLeaderLatch(string name, LeaderLatchOptions? options = null) =>

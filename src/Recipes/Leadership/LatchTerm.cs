@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The user's side of a hold that is a term of leadership.</summary>
+/// <summary>The public handle of a <see cref="Hold"/> that represents a leadership term.</summary>
 internal sealed class LatchTerm : LeaderTerm
 {
     private readonly Hold _hold;

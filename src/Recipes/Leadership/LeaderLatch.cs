@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Layout: <c>&lt;path&gt;/_c_&lt;uuid&gt;-latch-&lt;seq&gt;</c>, data = participant id, that of Curator's LeaderLatch; or with
-/// <c>lock-</c>, that of its LeaderSelector.
+/// Uses the layout of Curator's LeaderLatch: <c>&lt;path&gt;/_c_&lt;uuid&gt;-latch-&lt;seq&gt;</c>, which contains the participant ID. The
+/// layout of Curator's LeaderSelector has <c>lock-</c> instead.
 /// </summary>
 internal sealed class LeaderLatch : ILeaderLatch
 {
@@ -74,7 +74,7 @@ internal sealed class LeaderLatch : ILeaderLatch
     {
         while (true)
         {
-            // Every step of the enumeration comes from the consumer's context.
+            // Each step of the enumeration starts in the consumer's context.
             await CallerContext.Leave();
             if (await NextTermAsync(cancellationToken) is not { } term)
                 yield break;

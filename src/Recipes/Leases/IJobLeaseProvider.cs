@@ -15,9 +15,7 @@ public interface IJobLeaseProvider
     IJobLease CreateJobLease(string name, LockOptions? options = null);
 }
 
-/// <summary>The leases of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The path above all names.</param>
+/// <summary>Creates job leases by name for one client.</summary>
 internal sealed class JobLeaseProvider(RecipeContext context, ZnodePath basePath) : IJobLeaseProvider
 {
     public IJobLease CreateJobLease(string name, LockOptions? options = null) =>

@@ -5,12 +5,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Layout: <c>&lt;path&gt;</c>, persistent, set at the end of each completed run; <c>&lt;path&gt;/running</c>, a lock like any other. Its
-/// contender's creation time is now, the path's modification time the end of the last run: both by the leader's clock.
+/// Layout: the persistent <c>&lt;path&gt;</c> is written at the end of each completed run, and <c>&lt;path&gt;/running</c> is an ordinary
+/// lock. The time since the last run is the lock znode's ctime minus the path's mtime, so only the leader's clock is used.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The path.</param>
-/// <param name="options">Identity and policy.</param>
 internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOptions options) : IJobLease
 {
     private static readonly CreateOptions WithParents = new() { CreateParents = true };
@@ -32,7 +29,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
             bool begins = false;
             try
             {
-                // Read after the lock was taken, so by a server that has seen the end of the run before.
+                // These reads follow the acquisition, so the server has already applied the end of the previous run.
                 ZnodeStat? own = await context.Client.ExistsAsync(hold.HolderPath!.Value, cancellationToken);
                 ZnodeStat? last = await context.Client.ExistsAsync(path, cancellationToken);
 
@@ -51,7 +48,9 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
         }
     }
 
-    /// <summary>The path must outlive its children: as a container it would forget the last run.</summary>
+    /// <summary>
+    /// Creates the path as a persistent znode. A container would be deleted when empty, and lose the time of the last run.
+    /// </summary>
     private async Task EnsureAsync(CancellationToken cancellationToken)
     {
         while (await context.Client.ExistsAsync(path, cancellationToken) is null)
@@ -63,7 +62,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
             }
             catch (Exception e) when (e is ZnodeExistsException or OutcomeUnknownException)
             {
-                // Looks again.
+                // The next iteration checks whether the znode exists.
             }
         }
     }
@@ -90,7 +89,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
             {
                 try
                 {
-                    // Refused, but an earlier attempt whose reply was lost may have been in time.
+                    // If this attempt is rejected, an earlier one whose reply was lost may still have succeeded.
                     return await TryNoteAsync(mark, cancellationToken) || (doubt is not null && await IsNotedAsync(mark, cancellationToken));
                 }
                 catch (OutcomeUnknownException e)
@@ -112,7 +111,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
 
         public ValueTask DisposeAsync() => hold.DisposeAsync();
 
-        /// <returns>False if the right is lost.</returns>
+        /// <returns>False if the lease was lost.</returns>
         private async Task<bool> TryNoteAsync(byte[] mark, CancellationToken cancellationToken)
         {
             try
@@ -125,7 +124,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
             }
         }
 
-        /// <summary>The fencing token is this run's alone: if it stands there, the run was noted.</summary>
+        /// <summary>Checks whether the completion was recorded. The data contains the fencing token, which is unique to this run.</summary>
         private async Task<bool> IsNotedAsync(byte[] mark, CancellationToken cancellationToken)
         {
             await context.Client.SyncAsync(path, cancellationToken);

@@ -2,9 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Takes locks in the order of their paths. Layout: that of the locks; the composite has no znode of its own.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="locks">The locks as named; the same one may be among them twice.</param>
+/// <summary>Acquires locks in the order of their paths, and each path only once. The composite lock has no znode of its own.</summary>
 internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyList<DistributedLock> locks) : IDistributedCompositeLock
 {
     private readonly HoldRequest[] _requests = locks.Count == 0
@@ -70,7 +68,7 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
             }
             finally
             {
-                // Not waited for: the caller's time may be over, and the connection away.
+                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
                 if (!complete)
                     _ = Task.WhenAll(holds.Values.Select(static hold => hold.ReleaseAsync()));
             }

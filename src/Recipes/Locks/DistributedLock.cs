@@ -3,7 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// First in the queue holds. Layout: <c>&lt;path&gt;/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c>, that of Curator's InterProcessMutex.
+/// The first contender in the queue holds the lock. The layout is that of Curator's InterProcessMutex:
+/// <c>&lt;path&gt;/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c>.
 /// </summary>
 internal sealed class DistributedLock : IDistributedLock
 {
@@ -18,7 +19,7 @@ internal sealed class DistributedLock : IDistributedLock
 
     public string Name { get; }
 
-    /// <summary>For a composite lock, which needs several.</summary>
+    /// <summary>The request through which a composite lock acquires this lock.</summary>
     public HoldRequest Request => _request;
 
     public async ValueTask<IDistributedLockHandle?> TryAcquireAsync(

@@ -2,9 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The locks of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="options">Base path and so on.</param>
+/// <summary>Creates locks and semaphores for one client.</summary>
 internal sealed class DistributedLockProvider(RecipeContext context, LockOptions options) : IDistributedLockProvider
 {
     private readonly ZnodePath _basePath = options.BasePath;

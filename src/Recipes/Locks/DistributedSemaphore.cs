@@ -3,18 +3,16 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Waiters queue at an ordinary lock, called the door, so that only one at a time watches the leases. The layout is that of Curator's
-/// InterProcessSemaphoreV2: <c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c> and
+/// Waiters queue at an ordinary lock, the entry lock (<c>door</c>), so that only one at a time watches the leases. The layout is that of
+/// Curator's InterProcessSemaphoreV2: <c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c> and
 /// <c>&lt;path&gt;/leases/_c_&lt;uuid&gt;-lease-&lt;seq&gt;</c>.
 /// </summary>
 /// <remarks>
 /// Curator grants a lease if the total is within the limit. Here, its position must be within the limit. The rules are safe together,
-/// because both reject the last of too many holders. An attempt with a zero timeout can therefore skip the door, and cannot fail just
-/// because the door is held.
-/// <para>
-/// A caller that needs several leases holds the door until it has them all. Only one waiter at a time has a partial set, so waiters cannot
-/// deadlock. Curator releases the door after each lease, so two of its callers can.
-/// </para>
+/// because both reject the last of too many holders. An attempt with a zero timeout can therefore skip the entry lock, and cannot fail just
+/// because that lock is held.
+/// <para>A caller that needs several leases holds the entry lock until it has them all. Only one waiter at a time has a partial set, so
+/// waiters cannot deadlock. Curator releases the entry lock after each lease, so two of its callers can.</para>
 /// </remarks>
 internal sealed class DistributedSemaphore : IDistributedSemaphore
 {
@@ -82,7 +80,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         IReadOnlyList<ContenderView> leases = await _leases.Queue.Inspector.InspectAsync(cancellationToken);
         IReadOnlyList<ContenderView> door = await _door.Queue.Inspector.InspectAsync(cancellationToken);
 
-        // A caller that holds the door and has a waiting lease counts as one contender, not two.
+        // A caller that holds the entry lock and has a waiting lease counts as one contender, not two.
         bool ready = leases.Any(static lease => !lease.Holds);
         IEnumerable<ContenderView> waiting =
             door.Skip(ready ? 1 : 0).Select(static view => view with { Holds = false, Mode = LockMode.Shared });
@@ -127,11 +125,11 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         {
             Hold? door = await _door.RunAsync(acquisition, limit, positionAtDoor, mayReturn, cancellationToken);
 
-            // The timeout has elapsed, but the door's holder may have crashed while leases are free.
+            // The timeout has elapsed, but the entry lock's holder may have crashed while leases are free.
             if (door is null)
                 return await GatherAsync(acquisition, count, limit, position: null, cancellationToken);
 
-            // Stop waiting for leases if the door is lost. Two callers that both waited could deadlock.
+            // Stop waiting for leases if the entry lock is lost. Two callers that both waited could deadlock.
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, door.HandleLostToken);
             try
             {
@@ -143,13 +141,13 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             }
             finally
             {
-                // Not waited for: the caller's time may be over, and the connection away.
+                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
                 _ = door.ReleaseAsync();
             }
         }
     }
 
-    /// <summary>Takes one lease after another. Without all of them none is kept.</summary>
+    /// <summary>Acquires the leases one at a time. If it cannot acquire all of them, it releases those that it has.</summary>
     private async Task<Hold[]?> GatherAsync(
         Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, CancellationToken cancellationToken)
     {
@@ -161,7 +159,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             {
                 while (leases.Count < count)
                 {
-                    // This caller has already queued at the door, so an outage does not end its wait.
+                    // This caller has already queued at the entry lock, so an outage does not end its wait.
                     if (await _leases.RunAsync(acquisition, limit, position, mayReturn: true, cancellationToken) is not { } lease)
                         return null;
                     leases.Add(lease);
@@ -175,14 +173,14 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             }
             finally
             {
-                // Not waited for: the caller's time may be over, and the connection away.
+                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
                 if (!complete)
                     leases.ForEach(static lease => _ = lease.ReleaseAsync());
             }
         }
     }
 
-    /// <summary>Reports the position at the door. The caller still needs a lease of its own after that.</summary>
+    /// <summary>Reports the position at the entry lock plus one, because the caller then still waits for a lease.</summary>
     private sealed class PositionAtDoor(IProgress<int> position) : IProgress<int>
     {
         public void Report(int value)

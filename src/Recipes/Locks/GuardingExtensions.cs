@@ -36,7 +36,9 @@ public static class GuardingExtensions
         return transaction.GuardedBy(new Lease(holder));
     }
 
-    /// <summary>A transaction asks for everything but the fencing token, which a lease has not.</summary>
+    /// <summary>
+    /// Adapts a lease to <see cref="IFenced"/>. A lease has no fencing token, but a guarded transaction does not read it.
+    /// </summary>
     private sealed class Lease(IDistributedSemaphoreHandle holder) : IFenced
     {
         public ZnodePath? HolderPath => holder.HolderPath;

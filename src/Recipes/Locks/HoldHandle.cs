@@ -2,9 +2,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The user's side of a <see cref="Hold"/>, whatever is held.</summary>
-/// <param name="hold">The hold.</param>
-/// <param name="type">The public type, as whose object the handle is named when it is used after disposal.</param>
+/// <summary>The base class of the public handles that wrap a <see cref="Hold"/>.</summary>
+/// <param name="hold">The lock or lease.</param>
+/// <param name="type">The public type to name in an <see cref="ObjectDisposedException"/>.</param>
 internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDisposable
 {
     private int _disposed;
@@ -15,7 +15,7 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
 
     public TimeSpan SafeFor => Checked.SafeFor;
 
-    /// <summary>The hold, unless the handle is disposed.</summary>
+    /// <summary>The underlying <see cref="Hold"/>. Throws if the handle is disposed.</summary>
     protected Hold Checked
     {
         get
@@ -49,8 +49,7 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
     }
 }
 
-/// <summary>The user's side of a lease, which has no order among others and so no fencing token.</summary>
-/// <param name="hold">The hold.</param>
+/// <summary>The public handle of a lease. Concurrent leases have no order, so it has no fencing token.</summary>
 internal sealed class SemaphoreHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedSemaphoreHandle)), IDistributedSemaphoreHandle
 {
     public string LeaseId => HolderPath.Name;

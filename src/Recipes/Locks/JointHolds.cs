@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The user's side of several holds that stand and fall together.</summary>
+/// <summary>The base class of handles for several locks or leases. The handle is lost as soon as any of them is.</summary>
 internal abstract class JointHolds : IAsyncDisposable, IDisposable
 {
     private readonly RecipeContext _context;
@@ -20,12 +20,12 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         _following = [.. holds.Select(hold => hold.CancelWhenLost(_lost))];
     }
 
-    /// <summary>Taken once, so that it outlives everything; the source behind it is never disposed.</summary>
+    /// <summary>Stays usable after the handle is disposed, because its source is never disposed.</summary>
     public CancellationToken HandleLostToken { get; }
 
     public TimeSpan SafeFor => Kept.Min(static hold => (TimeSpan?)hold.SafeFor) ?? TimeSpan.Zero;
 
-    /// <summary>Those that were not released by themselves.</summary>
+    /// <summary>The locks or leases that have not been released individually.</summary>
     private IEnumerable<Hold> Kept => _holds.Where(static hold => !hold.IsReleased);
 
     public async ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default)
@@ -35,7 +35,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         if (holds.Length == 0 || !Array.TrueForAll(holds, static hold => hold.IsHeld))
             return false;
 
-        // A transaction proves nothing of names that may return: each hold asks for itself.
+        // A transaction's check proves nothing about a name that can be reused, so confirm each lock separately.
         if (Array.Exists(holds, static hold => hold.HolderPath is null))
             return await EachStandsAsync(holds, cancellationToken);
 
@@ -48,7 +48,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         }
         catch (Exception e) when (Patience.IsRefusal(e))
         {
-            // Servers whose disk is full take no transaction for this; a hold by itself knows how to ask them.
+            // Servers with a full disk reject this transaction. Confirming each lock separately still works then.
             return await EachStandsAsync(holds, cancellationToken);
         }
         catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
@@ -75,17 +75,13 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
     }
 }
 
-/// <summary>The user's side of a composite lock.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="holds">One for each name; the same one may be among them twice.</param>
+/// <summary>The public handle of a composite lock. It has one entry for each name, so a lock can appear twice.</summary>
 internal sealed class CompositeLockHandle(RecipeContext context, Hold[] holds) : JointHolds(context, holds), IDistributedCompositeLockHandle
 {
     public IReadOnlyList<IFenced> Holds { get; } = holds;
 }
 
-/// <summary>The user's side of several leases.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="holds">The leases.</param>
+/// <summary>The public handle of several semaphore leases.</summary>
 internal sealed class SemaphoreLeases(RecipeContext context, Hold[] holds) : JointHolds(context, holds), IDistributedSemaphoreLeases
 {
     public IReadOnlyList<IDistributedSemaphoreHandle> Leases { get; } = [.. holds.Select(static hold => new SemaphoreHandle(hold))];

@@ -4,23 +4,19 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Turns the hold of a writer into that of a reader. The reader's znode takes the writer's number, as Curator's does since 5.5, so that no
-/// writer who waits can come in between; it is created only if the writer's still exists.
+/// Converts a write lock to a read lock. As in Curator 5.5 and later, the reader's znode reuses the writer's sequence number, so that no
+/// waiting writer can come in between. It is created only if the writer's znode still exists.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="readers">The queue, as readers enter it.</param>
-/// <param name="policy">When to presume the hold lost.</param>
 internal sealed class LockDowngrade(RecipeContext context, ContenderQueue readers, HoldPolicy policy)
 {
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral };
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Gets the reader's hold. The writer's stands until the caller releases it.</summary>
-    /// <param name="write">The writer's hold.</param>
-    /// <param name="cancellationToken">Cancels; no reader stays behind.</param>
-    /// <returns>The reader's hold.</returns>
-    /// <exception cref="SessionLostException">The writer's hold is lost.</exception>
-    /// <exception cref="NotSupportedException">The names are DistributedLock's.</exception>
+    /// <summary>
+    /// Acquires the read lock. The write lock stays held until the caller releases it. Cancellation leaves no reader behind.
+    /// </summary>
+    /// <exception cref="SessionLostException">The write lock was lost.</exception>
+    /// <exception cref="NotSupportedException">The lock uses <see cref="ContenderNaming.Medallion"/> naming.</exception>
     public async Task<Hold> RunAsync(Hold write, CancellationToken cancellationToken)
     {
         if (write.HolderPath is null)
@@ -53,7 +49,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
 
     private async Task<Hold> TryAsync(Hold write, IDisposable sessionKept, CancellationToken cancellationToken)
     {
-        // A name that was never used: what an attempt without an answer may have created is deleted by it.
+        // Each attempt uses a new name, because the cleanup of an attempt with an unknown outcome deletes its znode by name.
         string name = $"_c_{Guid.NewGuid():D}-{readers.Kind.BaseName}{write.Contender.Sequence:D10}";
         Contender contender = write.Contender with { Path = readers.Path / name, Waiter = null };
         write.Contender.Waiter?.BeginDowngrade();
@@ -78,8 +74,8 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
     }
 
     /// <summary>
-    /// Creates the reader with what the writer's znode says at that very moment: a request for the release stands there until its holder
-    /// has looked, and would go with the writer.
+    /// Creates the reader's znode with the current data of the writer's znode. That data may be a release request that the holder has not
+    /// read yet, which would otherwise be deleted with the writer.
     /// </summary>
     private async Task<TransactionOutcome> CreateAsync(Contender reader, Hold write, CancellationToken cancellationToken)
     {
@@ -95,7 +91,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
             if (outcome.Error != ErrorCode.BadVersion)
                 return outcome;
 
-            // If it is gone by now, the next attempt says so.
+            // If the writer's znode is gone, the next attempt reports that.
             if (await context.Client.TryGetAsync(writer, cancellationToken) is { } present)
                 (data, version) = (present.Data, present.Stat.Version);
         }

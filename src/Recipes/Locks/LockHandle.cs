@@ -3,8 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The user's side of a lock.</summary>
-/// <param name="hold">The hold.</param>
+/// <summary>The public handle of a lock.</summary>
 internal class LockHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedLockHandle)), IDistributedLockHandle
 {
     ZnodePath? IFenced.HolderPath => Checked.HolderPath;
@@ -14,9 +13,7 @@ internal class LockHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedLockH
     public long FencingToken => Checked.FencingToken;
 }
 
-/// <summary>The writer's side of a reader-writer lock.</summary>
-/// <param name="hold">The hold.</param>
-/// <param name="downgrade">Makes a reader of it.</param>
+/// <summary>The public handle of a write lock.</summary>
 internal sealed class WriteLockHandle(Hold hold, LockDowngrade downgrade) : LockHandle(hold), IDistributedWriteLockHandle
 {
     public async ValueTask<IDistributedLockHandle> DowngradeToReadLockAsync(CancellationToken cancellationToken = default)

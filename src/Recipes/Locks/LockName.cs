@@ -4,13 +4,12 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Turns the name of a lock into a path below a base, one to one.</summary>
+/// <summary>Maps the name of a lock to a path under a base path.</summary>
 internal static class LockName
 {
-    /// <summary>Composes the path.</summary>
-    /// <param name="basePath">The base.</param>
-    /// <param name="name">Levels separated by <c>/</c>.</param>
-    /// <returns>A path that is always below <paramref name="basePath"/>.</returns>
+    /// <summary>
+    /// Returns the path for a name whose segments are separated by <c>/</c>. It is always under <paramref name="basePath"/>.
+    /// </summary>
     public static ZnodePath ToPath(ZnodePath basePath, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -21,8 +20,8 @@ internal static class LockName
     }
 
     /// <summary>
-    /// Encodes what no znode name may be. The percent sign is encoded as well, so that no two names share a path; an empty level becomes
-    /// a lone percent sign, which no other level can.
+    /// Percent-encodes a segment that is not a valid znode name. The percent sign is encoded too, so that a name cannot collide with the
+    /// encoding of another. An empty segment becomes a lone percent sign, which no other segment produces.
     /// </summary>
     private static string Encode(string level)
     {

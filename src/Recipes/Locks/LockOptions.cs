@@ -28,10 +28,9 @@ public sealed class LockOptions
     private bool IsPart { get; init; }
 
     /// <summary>
-    /// The same for a lock that is part of another recipe: no other locks are on its path, and transactions are guarded by it, which not
-    /// every naming allows.
+    /// Returns the options for a lock inside another recipe. It always uses Curator's naming, because no other clients lock its path and
+    /// not every naming can guard a transaction.
     /// </summary>
-    /// <returns>Options with Curator's names.</returns>
     internal LockOptions AsPart() => new() { Identity = Identity, Policy = Policy, IsPart = true };
 
     /// <summary>Returns the path under which the client deletes the empty parents that it created for a lock.</summary>
@@ -48,7 +47,7 @@ public sealed class LockOptions
             if (path.IsAtOrBelow(basePath))
                 return basePath;
 
-            // The znode of a lock above the base path leads to it, so it stays too.
+            // This lock's znode is an ancestor of the base path, so it must stay too.
             if (basePath.IsAtOrBelow(path))
                 return path;
         }
@@ -57,7 +56,6 @@ public sealed class LockOptions
         return slash < 0 ? ZnodePath.Root : new ZnodePath(path.Value[..slash]);
     }
 
-    /// <summary>What a contender's znode says.</summary>
-    /// <returns>The identity.</returns>
+    /// <summary>Returns the identity that a contender stores in its znode.</summary>
     internal ContenderIdentity ToIdentity() => new(Identity ?? RecipeContext.DefaultIdentity);
 }

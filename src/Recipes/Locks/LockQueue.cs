@@ -39,9 +39,7 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     /// </summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>Tells of contenders what their znodes say.</summary>
-    /// <param name="views">The znodes in order.</param>
-    /// <returns>The contenders.</returns>
+    /// <summary>Describes the contenders of a lock from their znodes, which are in queue order.</summary>
     internal static IReadOnlyList<LockContender> Describe(IEnumerable<ContenderView> views) => [.. views.Select(static (view, position) =>
     {
         (string identity, string? traceParent) = ContenderIdentity.Read(view.Text);

@@ -2,30 +2,24 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>What all locks do with the timeouts of their callers.</summary>
+/// <summary>Validates the timeouts of lock operations, and builds their timeout errors.</summary>
 internal static class LockTimeout
 {
-    /// <summary>Refuses what is no timeout.</summary>
-    /// <param name="timeout">Zero, positive or infinite.</param>
+    /// <summary>Throws unless the timeout is zero, positive or infinite.</summary>
     public static void Check(TimeSpan timeout)
     {
         if (timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan)
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, TimeoutText.Invalid);
     }
 
-    /// <summary>What is left of a timeout.</summary>
-    /// <param name="timeout">The whole.</param>
-    /// <param name="elapsed">What has passed.</param>
-    /// <returns>Zero if it is over.</returns>
+    /// <summary>Returns the remaining part of a timeout, or zero if it has elapsed.</summary>
     public static TimeSpan Left(TimeSpan timeout, TimeSpan elapsed) =>
         timeout == Timeout.InfiniteTimeSpan ? timeout : timeout > elapsed ? timeout - elapsed : TimeSpan.Zero;
 
-    /// <summary>Acquires or throws.</summary>
-    /// <typeparam name="THandle">The handle.</typeparam>
-    /// <param name="attempt">Gives null after the timeout.</param>
-    /// <param name="what">What is acquired, for the message.</param>
-    /// <param name="timeout">Null for as long as it takes.</param>
-    /// <returns>The handle.</returns>
+    /// <summary>
+    /// Runs <paramref name="attempt"/> and throws a <see cref="TimeoutException"/> that names <paramref name="what"/> if it returns null. A
+    /// null timeout is infinite.
+    /// </summary>
     public static async ValueTask<THandle> OrThrowAsync<THandle>(Func<TimeSpan, Task<THandle?>> attempt, string what, TimeSpan? timeout)
         where THandle : class
     {
@@ -34,9 +28,7 @@ internal static class LockTimeout
         return await attempt(wait) ?? throw Passed(what, wait);
     }
 
-    /// <summary>The timeout of a call that throws when it has passed.</summary>
-    /// <param name="timeout">Null for as long as it takes.</param>
-    /// <returns>Zero, positive or infinite.</returns>
+    /// <summary>Validates an optional timeout. Null means infinite.</summary>
     public static TimeSpan Of(TimeSpan? timeout)
     {
         TimeSpan wait = timeout ?? Timeout.InfiniteTimeSpan;
@@ -44,10 +36,7 @@ internal static class LockTimeout
         return wait;
     }
 
-    /// <summary>What such a call throws.</summary>
-    /// <param name="what">What was to be acquired.</param>
-    /// <param name="timeout">The timeout.</param>
-    /// <returns>The exception.</returns>
+    /// <summary>Creates the exception for a wait that timed out.</summary>
     public static TimeoutException Passed(string what, TimeSpan timeout) => new(
         $"{TimeoutText.After(timeout)} waiting for {what}. Another caller holds it. "
         + "Increase the timeout, or call InspectAsync to list the holders.");

@@ -27,7 +27,7 @@ internal sealed class PartitionOwnership(ZnodePath members, string self, string[
         return true;
     }
 
-    // A suspended view may be stale, so it moves nothing. The locks guard the current assignment.
+    // A suspended view may be stale, so it reassigns nothing. The locks guard the current assignment.
     protected override ImmutableHashSet<string>? Build(Freshness freshness) =>
         freshness == Freshness.Suspended ? null : _ids.Contains(self) ? _won.ToImmutable() : [];
 

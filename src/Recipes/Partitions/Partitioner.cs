@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Layout: a group at <c>&lt;path&gt;/members</c>, and per partition a lock at <c>&lt;path&gt;/partitions/&lt;name&gt;</c>. The group's
-/// view says who is to work on what, the lock sees to it that the one before has ended.
+/// Layout: a group at <c>&lt;path&gt;/members</c>, and one lock per partition at <c>&lt;path&gt;/partitions/&lt;name&gt;</c>. The
+/// membership determines each partition's owner, and the lock ensures that the previous owner has stopped.
 /// </summary>
 internal sealed class Partitioner : IPartitioner
 {
@@ -46,14 +46,14 @@ internal sealed class Partitioner : IPartitioner
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The caller's wish.
+            // The caller stopped the partitioner.
         }
         finally
         {
             foreach (Share share in shares.Values)
                 ending.Add(share.DisposeAsync().AsTask());
 
-            // Out of the group first, so that the others are at the locks when they are free.
+            // Leave the group before the work ends, so that the new owners are already waiting when the locks are released.
             await member.DisposeAsync();
             await Task.WhenAll(ending);
         }
@@ -92,7 +92,7 @@ internal sealed class Partitioner : IPartitioner
                 }
                 catch (OperationCanceledException) when (either.IsCancellationRequested)
                 {
-                    // It has stopped as it was told; a loss is logged where it is noticed.
+                    // The work stopped as requested. A lost lock is logged where the loss is detected.
                 }
             }
             catch (OperationCanceledException) when (ended.IsCancellationRequested)
@@ -123,7 +123,7 @@ internal sealed class Partitioner : IPartitioner
         }
     }
 
-    /// <summary>A partition given to this process, until it is taken away.</summary>
+    /// <summary>The running work for a partition that is assigned to this process.</summary>
     private sealed class Share : IAsyncDisposable
     {
         private readonly CancellationTokenSource _end = new();
@@ -131,7 +131,7 @@ internal sealed class Partitioner : IPartitioner
 
         public Share(Func<CancellationToken, Task> work) => _work = Task.Run(() => work(_end.Token));
 
-        /// <summary>Takes it away: the work is cancelled and awaited.</summary>
+        /// <summary>Cancels the work and waits for it to end.</summary>
         public async ValueTask DisposeAsync()
         {
             await _end.CancelAsync();

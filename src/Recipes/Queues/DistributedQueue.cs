@@ -9,9 +9,6 @@ namespace Coordination.Recipes;
 /// An item is a persistent znode, <c>&lt;path&gt;/queue-&lt;place&gt;&lt;10 digits&gt;</c>, that contains an envelope. Its lock is the
 /// ephemeral znode <c>&lt;lock path&gt;/&lt;the same name&gt;</c>. Simple queues use <c>qn-</c> and no envelope.
 /// </summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The queue's path.</param>
-/// <param name="options">Order and lock path.</param>
 internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, QueueOptions options) : IDistributedQueue
 {
     private static readonly CreateOptions Item = new() { Kind = CreateKind.PersistentSequential };
@@ -35,7 +32,8 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
             }
             catch (ZnodeNotFoundException)
             {
-                // Persistent, not a container: Curator's consumers create it at their start only and do without it badly.
+                // The queue's path is persistent, not a container, because Curator's consumers create it only at startup and need it to
+                // stay.
                 await EnsureAsync(cancellationToken);
             }
         }
@@ -66,7 +64,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
         }
         catch (Exception e) when (e is ZnodeExistsException or OutcomeUnknownException)
         {
-            // The next attempt to put the item in tells.
+            // The next attempt to add the item shows whether the path exists.
         }
     }
 }

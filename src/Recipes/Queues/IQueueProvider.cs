@@ -15,9 +15,7 @@ public interface IQueueProvider
     IDistributedQueue CreateQueue(string name, QueueOptions? options = null);
 }
 
-/// <summary>The queues of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The path above all names.</param>
+/// <summary>Creates queues by name for one client.</summary>
 internal sealed class QueueProvider(RecipeContext context, ZnodePath basePath) : IQueueProvider
 {
     public IDistributedQueue CreateQueue(string name, QueueOptions? options = null) =>

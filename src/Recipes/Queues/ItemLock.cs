@@ -32,20 +32,17 @@ internal sealed class ItemLock : IAsyncDisposable
         _lostWithSession = session.CancelWhenLost(_lost);
     }
 
-    /// <summary>The znode.</summary>
+    /// <summary>The path of the lock's znode.</summary>
     public ZnodePath Path { get; }
 
-    /// <summary>Cancelled with the session.</summary>
+    /// <summary>Canceled when the lock's session is lost.</summary>
     public CancellationToken LostToken { get; }
 
-    /// <summary>Tries to lock.</summary>
-    /// <param name="context">What recipes work with.</param>
-    /// <param name="path">The znode.</param>
-    /// <param name="cancellationToken">Gives up; a znode created meanwhile is deleted in the background.</param>
+    /// <summary>Tries to acquire the lock. If the call is canceled, a znode that it created is deleted in the background.</summary>
     /// <returns>The lock, or null if another worker holds it.</returns>
     public static async Task<ItemLock?> TryTakeAsync(RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
     {
-        // Other consumers of this process share the session: only these bytes tell whose znode it is if a reply gets lost.
+        // Other consumers in this process share the session, so only this data identifies the znode's owner after a lost reply.
         byte[] mark = Encoding.UTF8.GetBytes($"{RecipeContext.DefaultIdentity} {Guid.NewGuid()}");
         IDisposable sessionKept = context.Client.HoldSession();
         ItemLock? taken = null;
@@ -79,12 +76,12 @@ internal sealed class ItemLock : IAsyncDisposable
         }
     }
 
-    /// <summary>Cancels a source when the session is lost, before any request can go out under the next one.</summary>
-    /// <param name="source">The source.</param>
-    /// <returns>Dispose it to let the source live on.</returns>
+    /// <summary>
+    /// Cancels a source when the session is lost, before any request is sent in the next session. Dispose the result to unregister.
+    /// </summary>
     public IDisposable CancelWhenLost(CancellationTokenSource source) => _session.CancelWhenLost(source);
 
-    /// <summary>Whether it was given back: its name may be the next worker's by now.</summary>
+    /// <summary>Whether the release has started. The znode with this name may then belong to the next worker.</summary>
     public bool IsReleased
     {
         get
@@ -94,8 +91,10 @@ internal sealed class ItemLock : IAsyncDisposable
         }
     }
 
-    /// <summary>Unlocks. Never throws; every call returns the same task.</summary>
-    /// <returns>Completes when the znode is gone, or when the servers refuse that for now: its delete then goes on in the background.</returns>
+    /// <summary>Releases the lock. Never throws, and every call returns the same task.</summary>
+    /// <returns>
+    /// A task that completes when the znode is gone, or when the servers reject writes. The delete is then retried in the background.
+    /// </returns>
     public Task ReleaseAsync()
     {
         lock (_gate)
@@ -109,7 +108,7 @@ internal sealed class ItemLock : IAsyncDisposable
         _lostWithSession.Dispose();
         try
         {
-            // Sent once, and by no later session: a second delete could meet the lock of the next worker.
+            // Send the delete once, and only in the lock's session. A second delete could remove the next worker's lock.
             if (!LostToken.IsCancellationRequested && _context.Client.Session.Id == _session.Id)
                 await _context.Client.DeleteAsync(Path, expectedVersion: null, options: null, _session.Lost);
         }
@@ -162,7 +161,7 @@ internal sealed class ItemLock : IAsyncDisposable
             }
             catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
             {
-                // Forbidden, the client is closed or the session lost: its end deletes the znode.
+                // Access is denied, the client is closed or the session is lost. The end of the session deletes the znode.
                 context.Logger.ReleaseUnconfirmed(path, e);
                 return;
             }

@@ -4,8 +4,8 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// What Curator's queues wrap around items: the number 00010001, then per element a byte 01, its length and its bytes, at the end a byte
-/// 02. All numbers are four bytes, big endian.
+/// The item format of Curator's queues: the version 0x00010001, then a byte 01, a length and the bytes for each element, and a final byte
+/// 02. The version and the lengths are 4-byte big-endian integers.
 /// </summary>
 internal static class QueueEnvelope
 {
@@ -13,9 +13,7 @@ internal static class QueueEnvelope
     private const byte Element = 1;
     private const byte End = 2;
 
-    /// <summary>Wraps one element.</summary>
-    /// <param name="element">The element.</param>
-    /// <returns>The znode's data.</returns>
+    /// <summary>Returns the znode data for an item with one element.</summary>
     public static byte[] Wrap(ReadOnlySpan<byte> element)
     {
         byte[] data = new byte[sizeof(int) + 1 + sizeof(int) + element.Length + 1];
@@ -27,10 +25,8 @@ internal static class QueueEnvelope
         return data;
     }
 
-    /// <summary>Unwraps.</summary>
-    /// <param name="znode">An item's znode.</param>
-    /// <returns>Its elements, at least one.</returns>
-    /// <exception cref="UnreadableValueException">It is no such envelope.</exception>
+    /// <summary>Returns the elements of an item. There is at least one.</summary>
+    /// <exception cref="UnreadableValueException">The data is not a valid envelope.</exception>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Unwrap(Znode znode)
     {
         ReadOnlyMemory<byte> rest = znode.Data;

@@ -4,14 +4,10 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>An item that this consumer has locked.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="itemLock">The lock.</param>
-/// <param name="znode">The item's znode.</param>
-/// <param name="elements">What it carries.</param>
 internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode znode, IReadOnlyList<ReadOnlyMemory<byte>> elements)
     : IQueueItem
 {
-    /// <summary>The place of the item's deletion in the transaction, behind the check of the lock.</summary>
+    /// <summary>The index of the item's deletion in the transaction, after the check of the lock.</summary>
     private const int DeleteIndex = 1;
 
     private static readonly CreateOptions Sequential = new() { Kind = CreateKind.PersistentSequential };
@@ -44,13 +40,13 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
         ? new AccessDeniedException(Path)
         : new CoordinationException(error, $"The server rejected completing or requeuing the item {Path}: {error}.", Path);
 
-    /// <summary>Deletes the item if it is still locked, and whatever else belongs to it, in one step.</summary>
+    /// <summary>Deletes the item if it is still locked. <paramref name="more"/> adds operations to the same transaction.</summary>
     private async ValueTask<bool> EndAsync(Func<IZnodeTransaction, IZnodeTransaction> more, CancellationToken cancellationToken)
     {
         await CallerContext.Leave();
         while (!HandleLostToken.IsCancellationRequested && !itemLock.IsReleased)
         {
-            // The lock's name returns with the next worker: what waits for a connection must not go out under a later session.
+            // The next worker reuses the lock's name, so a request that waits for a connection must not be sent in a later session.
             using var commit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             using IDisposable underThisSession = itemLock.CancelWhenLost(commit);
             try
@@ -60,7 +56,8 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
 
                 if (outcome.FailedIndex > DeleteIndex || (_doubt is null && outcome.Error is not (ErrorCode.Ok or ErrorCode.NoNode)))
                 {
-                    // Behind the deletion nothing is refused unless lock and item are there: no earlier attempt has happened either.
+                    // An operation after the deletion fails only if the lock and the item both exist, so no earlier attempt succeeded
+                    // either.
                     _doubt = null;
                     throw Refused(outcome.Error);
                 }
@@ -71,13 +68,13 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
                 if (!ended && _doubt is not null)
                     break;
 
-                // Disposal waits for it; the caller who has the answer need not.
+                // Return the result without waiting for the release. DisposeAsync waits for it.
                 _ = itemLock.ReleaseAsync();
                 return ended;
             }
             catch (OutcomeUnknownException e)
             {
-                // Sent again: of all attempts only one can succeed.
+                // Retrying is safe, because at most one attempt can succeed.
                 _doubt = e;
             }
             catch (OperationCanceledException e)
@@ -88,7 +85,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
             }
             catch (Exception e) when (_doubt is not null && (e is ConnectionUnavailableException || Patience.IsRefusal(e)))
             {
-                // This attempt has done nothing; the one before may have.
+                // This attempt had no effect, but an earlier one may have succeeded.
                 break;
             }
         }

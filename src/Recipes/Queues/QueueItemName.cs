@@ -3,7 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The names of items in Curator's queues: <c>queue-</c> or <c>qn-</c>, the place, and ten digits of the server's.</summary>
+/// <summary>
+/// The names of items in Curator's queues: <c>queue-</c> or <c>qn-</c>, the priority, due time or ID, and a ten-digit sequence number.
+/// </summary>
 internal static class QueueItemName
 {
     private const string Prefix = "queue-";
@@ -11,11 +13,8 @@ internal static class QueueItemName
     private const int SequenceDigits = 10;
     private const char Fence = '|';
 
-    /// <summary>Composes a name without the digits.</summary>
-    /// <param name="kind">The queue's kind.</param>
-    /// <param name="place">The item's place.</param>
-    /// <returns>The name.</returns>
-    /// <exception cref="ArgumentException">The place is one of another kind of queue, or is missing.</exception>
+    /// <summary>Returns the name of a new item, without the sequence number.</summary>
+    /// <exception cref="ArgumentException">The place is missing or belongs to another kind of queue.</exception>
     public static string Of(QueueKind kind, QueuePlace place) => (kind, place) switch
     {
         (QueueKind.Fifo, (null, null, null)) => Prefix,
@@ -28,15 +27,13 @@ internal static class QueueItemName
             + "only Id for an Identified queue, and nothing for other kinds.", nameof(place)),
     };
 
-    /// <summary>The name without the digits, under which the item can be put in again.</summary>
-    /// <param name="name">An item's name.</param>
-    /// <returns>The name as <see cref="Of"/> composed it.</returns>
+    /// <summary>Removes the sequence number from an item's name, so that the item can be requeued.</summary>
     public static string WithoutSequence(string name) => name[..^SequenceDigits];
 
-    /// <summary>Puts the items of a queue in order.</summary>
+    /// <summary>Sorts the items of a queue into delivery order.</summary>
     /// <param name="kind">The queue's kind.</param>
-    /// <param name="names">The children of its path; others than items are left out.</param>
-    /// <returns>The items, with the time before which they may not be taken, in milliseconds since the Unix epoch.</returns>
+    /// <param name="names">The children of the queue's path. Those that are not items are skipped.</param>
+    /// <returns>The items, each with its due time in milliseconds since the Unix epoch.</returns>
     public static IEnumerable<(string Name, long DueAt)> InOrder(QueueKind kind, IEnumerable<string> names)
     {
         string prefix = kind == QueueKind.Simple ? SimplePrefix : Prefix;
@@ -49,7 +46,7 @@ internal static class QueueItemName
             .ThenBy(item => byArrival ? item.Name[^SequenceDigits..] : item.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>A name without a due time, such as Curator gives to an item put back, is due at once.</summary>
+    /// <summary>An item whose name has no due time, such as one that Curator has requeued, is due immediately.</summary>
     private static long DueAt(string name)
     {
         ReadOnlySpan<char> place = name.AsSpan(Prefix.Length, name.Length - Prefix.Length - SequenceDigits);

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One consumer's view of a queue: which items there are, which are locked, and when to look again.</summary>
+/// <summary>One consumer's view of a queue: its items, their locks, and when to list them again.</summary>
 internal sealed class QueueReader : IDisposable
 {
     private readonly RecipeContext _context;
@@ -27,7 +27,7 @@ internal sealed class QueueReader : IDisposable
     }
 
     /// <summary>Waits for an unlocked item and locks it.</summary>
-    /// <param name="cancellationToken">Cancels the wait; no lock stays behind.</param>
+    /// <param name="cancellationToken">Cancels the wait without leaving a lock behind.</param>
     /// <returns>The item.</returns>
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     public async Task<QueueItem> NextAsync(CancellationToken cancellationToken)
@@ -45,7 +45,7 @@ internal sealed class QueueReader : IDisposable
             }
             catch (Exception e) when (Patience.Passes(e) || Patience.IsRefusal(e))
             {
-                // The item that was tried is no longer among those known, and if nothing changes only a new look brings it back.
+                // The failed item was already dequeued. Force a new listing, because no change may arrive to trigger one.
                 _known.Clear();
                 _context.Logger.WaitInterrupted(_path, e);
                 await Task.Delay(Patience.IsRefusal(e) ? Patience.RefusalDelay : Patience.RetryDelay, _context.Time, cancellationToken);
@@ -70,7 +70,7 @@ internal sealed class QueueReader : IDisposable
         _changes.Reader.TryRead(out bool _);
         _known.Clear();
 
-        // The locks first: an item whose lock is seen may be done, but none is overlooked.
+        // List the locks before the items. A listed lock may belong to a finished item, but no available item is missed.
         _locked = new(await _context.Client.NamesAsync(_locks, cancellationToken), StringComparer.Ordinal);
         IReadOnlyList<string> names = await _context.Client.NamesAsync(_path, cancellationToken);
         foreach ((string Name, long DueAt) item in QueueItemName.InOrder(_kind, names))
@@ -122,7 +122,7 @@ internal sealed class QueueReader : IDisposable
 
     private async Task WaitForChangeAsync(TimeSpan? due, CancellationToken cancellationToken)
     {
-        // Longer than a timer can wait is cut short: the queue is looked at once more than needed.
+        // Timers have a maximum duration, so cap the wait at one day. The only cost is an extra check of the queue.
         TimeSpan limit = due is { } wait ? (wait < TimeSpan.FromDays(1) ? wait : TimeSpan.FromDays(1)) : Timeout.InfiniteTimeSpan;
         using CancellationTokenSource timer = new(limit, _context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);
@@ -133,7 +133,7 @@ internal sealed class QueueReader : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // Something is due.
+            // An item is due.
         }
     }
 }

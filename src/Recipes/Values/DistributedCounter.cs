@@ -3,10 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Layout: the znode itself, persistent, created by the first write. Adds by compare-and-set on the version.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The znode.</param>
-/// <param name="layout">How the number lies in it.</param>
+/// <summary>Layout: one persistent znode, created by the first write. Additions use compare-and-set on its version.</summary>
 internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, CounterLayout layout) : IDistributedCounter
 {
     private static readonly CreateOptions WithParents = new() { CreateParents = true };
@@ -90,15 +87,15 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
         }
     }
 
-    /// <summary>One attempt: what was read, and what is to follow it.</summary>
-    /// <param name="Basis">The znode read; null for none.</param>
-    /// <param name="Before">Its number.</param>
-    /// <param name="After">The number to be written.</param>
+    /// <summary>One attempt to add.</summary>
+    /// <param name="Basis">The znode that was read, or null if it does not exist.</param>
+    /// <param name="Before">The value that was read.</param>
+    /// <param name="After">The value to write.</param>
     private sealed record Addition(Znode? Basis, long Before, long After)
     {
         /// <summary>
-        /// Nothing was written between the two readings. To write the same number over the same version once more is safe: of the two
-        /// attempts only one can succeed.
+        /// Whether the znode was unchanged between the two reads. Repeating the write is then safe, because only one of the two attempts
+        /// can succeed on that version.
         /// </summary>
         public bool HasSameBasisAs(Addition earlier) =>
             Basis?.Stat.Czxid == earlier.Basis?.Stat.Czxid && Basis?.Stat.Version == earlier.Basis?.Stat.Version;

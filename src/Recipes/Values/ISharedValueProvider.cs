@@ -45,9 +45,7 @@ public interface ISharedValueProvider
     IDistributedCounter CreateCounter(string name, CounterLayout layout = CounterLayout.Int64);
 }
 
-/// <summary>The values of one client.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="basePath">The path above all names.</param>
+/// <summary>Creates shared values and counters by name for one client.</summary>
 internal sealed class SharedValueProvider(RecipeContext context, ZnodePath basePath) : ISharedValueProvider
 {
     public ISharedValue<T> CreateValue<T>(string name, JsonTypeInfo<T> type, T seed) =>

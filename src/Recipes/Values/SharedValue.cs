@@ -5,9 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// Layout: the znode itself, persistent, data = value. Follows the client's stream of the path, which all subscribers share.
-/// </summary>
+/// <summary>Layout: one persistent znode that contains the value. All subscribers share the client's watch on the path.</summary>
 /// <typeparam name="T">The value's type.</typeparam>
 internal sealed class SharedValue<T> : ISharedValue<T>
 {
@@ -138,7 +136,9 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         ? new(_seed, 0, 0, freshness)
         : new(_format.Read(znode, _seed), znode.Stat.Version, znode.Stat.Mzxid, freshness);
 
-    /// <summary>What subscribers see of a view: nothing if it cannot be read, for a stream survives rubbish.</summary>
+    /// <summary>
+    /// Converts a view for subscribers. Returns null if the data is unreadable, so that bad data does not end the stream.
+    /// </summary>
     private Versioned<T>? Read(ZnodeView view)
     {
         try
@@ -153,8 +153,8 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     }
 
     /// <summary>
-    /// A view may be older than a write of one's own, which the next view will show. Not so the first one after a gap: servers restored from
-    /// a backup count on from there, and what was known before is no more.
+    /// Updates the current value. A view that is older than this instance's own write is ignored, because the next view shows that write.
+    /// The first view after a resync always applies, because servers restored from a backup can have lower zxids.
     /// </summary>
     private void Follow(ZnodeView view)
     {
@@ -163,7 +163,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         {
             bool afterGap = _followed == 0 || view.Freshness == Freshness.Resynced;
 
-            // A gap ends with the first view that can be read: until then what was known before it proves nothing.
+            // Until a view after the resync is readable, the old value must not be used to reject a compare-and-set.
             _followed = read is null && afterGap ? 0 : view.Current?.Stat.Czxid ?? 0;
             if (read is null || (read.IsWritten && !afterGap && read.Revision < _current.Revision))
                 _current = _current with { Freshness = view.Freshness };
@@ -172,7 +172,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         }
     }
 
-    /// <summary>The stream has failed: what is known may be old, and proves nothing until it is followed again.</summary>
+    /// <summary>Marks the value as stale after the watch fails. It does not reject a compare-and-set until the watch resumes.</summary>
     private void Suspend(Exception error)
     {
         _context.Logger.ValueNotFollowed(Path, error);
@@ -190,8 +190,8 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     }
 
     /// <summary>
-    /// A write of one's own is known at once, unless the stream has not yet seen this very znode: it would not tell either, then, if the
-    /// znode went again at once, and the write would be believed in for ever.
+    /// Applies this instance's own write to the current value immediately, if the watch has already seen this znode. Otherwise the watch
+    /// could miss both its creation and its deletion, and the written value would stay forever.
     /// </summary>
     private Versioned<T> Written(T value, ZnodeStat stat)
     {

@@ -6,24 +6,23 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>How a value lies in a znode.</summary>
+/// <summary>Converts between a value and the data of its znode.</summary>
 /// <typeparam name="T">The value's type.</typeparam>
 internal abstract class ValueFormat<T>
 {
-    /// <summary>Encodes.</summary>
-    /// <param name="value">The value.</param>
-    /// <returns>The znode's data.</returns>
+    /// <summary>Serializes a value.</summary>
     public abstract ReadOnlyMemory<byte> Write(T value);
 
-    /// <summary>Decodes.</summary>
+    /// <summary>Deserializes the data of a znode.</summary>
     /// <param name="znode">The znode.</param>
-    /// <param name="seed">What an empty znode stands for, where no value is empty: others create it so and write later.</param>
-    /// <returns>The value.</returns>
-    /// <exception cref="UnreadableValueException">It is no such value.</exception>
+    /// <param name="seed">
+    /// The value of an empty znode, in formats where no value is empty. Other clients create the znode first and write it later.
+    /// </param>
+    /// <exception cref="UnreadableValueException">The data is not in this format.</exception>
     public abstract T Read(Znode znode, T seed);
 }
 
-/// <summary>The bytes themselves.</summary>
+/// <summary>Raw bytes.</summary>
 internal sealed class BytesFormat : ValueFormat<ReadOnlyMemory<byte>>
 {
     public override ReadOnlyMemory<byte> Write(ReadOnlyMemory<byte> value) => value;
@@ -41,7 +40,7 @@ internal sealed class TextFormat : ValueFormat<string>
 
 /// <summary>JSON as UTF-8.</summary>
 /// <typeparam name="T">The value's type.</typeparam>
-/// <param name="type">How it is serialised.</param>
+/// <param name="type">The serialization metadata.</param>
 internal sealed class JsonFormat<T>(JsonTypeInfo<T> type) : ValueFormat<T>
 {
     public override ReadOnlyMemory<byte> Write(T value) => JsonSerializer.SerializeToUtf8Bytes(value, type);
@@ -57,7 +56,7 @@ internal sealed class JsonFormat<T>(JsonTypeInfo<T> type) : ValueFormat<T>
         }
         catch (Exception e)
         {
-            // Constructors, setters and converters of the application say in their own way what they do not take.
+            // The application's constructors, setters and converters can reject a value with any exception type.
             throw new UnreadableValueException(znode.Path, $"it is not valid JSON for the type {typeof(T).Name}", e);
         }
     }

@@ -7,8 +7,8 @@ using Polly.Timeout;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Polly's circuit breaker for one instance. It opens when too many answers are failures, and leaves the instance out until a single request
-/// has tried it again. It only steers: no request fails because of it.
+/// A Polly circuit breaker for one instance. It opens when too many requests fail, and excludes the instance until one trial request
+/// succeeds. It only affects which instance is picked, and never fails a request.
 /// </summary>
 internal sealed class InstanceBreaker
 {
@@ -25,10 +25,7 @@ internal sealed class InstanceBreaker
     private readonly ResiliencePipeline<HttpResponseMessage> _pipeline;
     private volatile bool _isOpen;
 
-    /// <summary>Makes a closed one.</summary>
-    /// <param name="load">The instance as pickers know it.</param>
-    /// <param name="configure">Changes Polly's numbers.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>Creates a closed circuit breaker. <paramref name="configure"/> adjusts Polly's options.</summary>
     public InstanceBreaker(CandidateLoad load, Action<CircuitBreakerStrategyOptions<HttpResponseMessage>>? configure, TimeProvider time)
     {
         (_load, _time) = (load, time);
@@ -54,9 +51,7 @@ internal sealed class InstanceBreaker
         _pipeline = new ResiliencePipelineBuilder<HttpResponseMessage> { TimeProvider = time }.AddCircuitBreaker(options).Build();
     }
 
-    /// <summary>Says why numbers make no circuit breaker, before there is an instance to make one for.</summary>
-    /// <param name="configure">Changes Polly's numbers.</param>
-    /// <returns>Null if they make one.</returns>
+    /// <summary>Validates the circuit breaker options before any instance exists. Returns the error, or null if they are valid.</summary>
     public static string? Violation(Action<CircuitBreakerStrategyOptions<HttpResponseMessage>>? configure)
     {
         var options = new CircuitBreakerStrategyOptions<HttpResponseMessage>();
@@ -72,10 +67,8 @@ internal sealed class InstanceBreaker
         }
     }
 
-    /// <summary>Sends a request and takes note of its outcome.</summary>
-    /// <param name="send">Sends it.</param>
-    /// <param name="cancellationToken">Cancels.</param>
-    /// <returns>The answer; null if nothing was sent, because another request is just trying the instance.</returns>
+    /// <summary>Sends a request and records its outcome.</summary>
+    /// <returns>The response, or null if nothing was sent because the circuit is open or a trial request is in flight.</returns>
     public async Task<HttpResponseMessage?> TrySendAsync(Func<Task<HttpResponseMessage>> send, CancellationToken cancellationToken)
     {
         bool sent = false;
@@ -108,7 +101,7 @@ internal sealed class InstanceBreaker
             is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,
         HttpRequestException or TimeoutException or TimeoutRejectedException => true,
 
-        // An open breaker closes by an answer, not by a request that was given up.
+        // A canceled trial request counts as a failure, because only a response may close an open breaker.
         OperationCanceledException => !context.CancellationToken.IsCancellationRequested || _isOpen
             || _time.GetElapsedTime(context.Properties.GetValue(SentAt, 0)) >= Unanswered,
         _ => false,

@@ -8,9 +8,11 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
     /// <summary>Gets the host without its endpoint name.</summary>
     public string Service => EndpointEnd(Host) is { } dot ? Host[(dot + 1)..] : Host;
 
-    /// <summary>Reads an address.</summary>
-    /// <param name="uri">An absolute address.</param>
-    /// <returns>Null if it names a host: one with a port or a dot, an IP address or localhost, unless it has two schemes.</returns>
+    /// <summary>Parses an absolute URI as a service address.</summary>
+    /// <returns>
+    /// Null if the scheme is not HTTP or HTTPS, or if the URI has a single scheme and names a host: an IP address, localhost, or a name
+    /// with a port or a dot.
+    /// </returns>
     public static LogicalAddress? Read(Uri uri)
     {
         string[] schemes = uri.Scheme.Split('+');
@@ -25,15 +27,10 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
         return isService || schemes.Length > 1 ? address : null;
     }
 
-    /// <summary>Whether an instance can be called by one of the schemes.</summary>
-    /// <param name="instance">The instance.</param>
-    /// <returns>False if it has no address or no port for them that a URI could have.</returns>
+    /// <summary>Returns whether an instance has a valid endpoint for one of the schemes.</summary>
     public bool Fits(ServiceInstance instance) => EndpointOf(instance) is not null;
 
-    /// <summary>The address of an instance.</summary>
-    /// <param name="instance">One that fits.</param>
-    /// <param name="wanted">What was asked for.</param>
-    /// <returns>Where to send the request.</returns>
+    /// <summary>Returns the URI of the request <paramref name="wanted"/> at an instance for which <see cref="Fits"/> is true.</summary>
     public Uri At(ServiceInstance instance, Uri wanted) => new(EndpointOf(instance)!.AbsoluteUri.TrimEnd('/') + wanted.PathAndQuery);
 
     private static int? EndpointEnd(string host) =>

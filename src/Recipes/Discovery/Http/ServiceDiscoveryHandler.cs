@@ -3,10 +3,9 @@ using Microsoft.Extensions.Configuration;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Sends a request for a service to one of its instances, and to another one if that cannot be reached or is being tried after failures: then
-/// nothing was sent, so any request may be repeated.
+/// Sends a request for a service to one of its instances. It picks another instance if the connection fails or the circuit breaker rejects
+/// the request. Nothing was sent in those cases, so any request is safe to retry.
 /// </summary>
-/// <param name="router">Chooses.</param>
 internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : DelegatingHandler
 {
     private const int MostAttempts = 3;
@@ -31,7 +30,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             Uri instance = request.RequestUri = address.At(call.Instance, wanted);
             try
             {
-                // The last one is sent in any case: a breaker steers and refuses nothing.
+                // The last attempt bypasses the circuit breaker, which must never fail a request.
                 if (call.IsLastResort || attempt == MostAttempts)
                     return await base.SendAsync(request, cancellationToken);
                 if (await router.BreakerOf(call).TrySendAsync(() => base.SendAsync(request, cancellationToken), cancellationToken) is { } response)
@@ -39,14 +38,14 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             }
             catch (Exception e) when (request.Method == method && IsAt(request, instance) && WasNeverSent(e, cancellationToken))
             {
-                // With another address or method the instance has answered, and it is the target of its redirect that cannot be reached.
+                // The filter excludes redirects: a changed address or method means that the instance has responded.
                 call.ReportFailure();
                 if (attempt == MostAttempts)
                     throw;
             }
             finally
             {
-                // Handlers in front of this one may send the same request again.
+                // Outer handlers may send the same request again.
                 request.RequestUri = wanted;
             }
         }
@@ -57,7 +56,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             ? throw new NotSupportedException("Service discovery does not support synchronous requests. Use SendAsync.")
             : base.Send(request, cancellationToken);
 
-    // Without the query, to which handlers behind this one may add.
+    // Ignores the query, because inner handlers may add to it.
     private static bool IsAt(HttpRequestMessage request, Uri instance) =>
         request.RequestUri?.GetLeftPart(UriPartial.Path) == instance.GetLeftPart(UriPartial.Path);
 
@@ -66,7 +65,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
         HttpRequestException e => e.HttpRequestError
             is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
 
-        // How SocketsHttpHandler.ConnectTimeout ends: the machine is dead, or cut off.
+        // SocketsHttpHandler.ConnectTimeout elapsed: the machine is down or unreachable.
         OperationCanceledException e => e.InnerException is TimeoutException && !cancellationToken.IsCancellationRequested,
         _ => false,
     };

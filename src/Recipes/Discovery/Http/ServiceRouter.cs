@@ -5,17 +5,12 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The pickers of one named <see cref="HttpClient"/>, one per service and way to call it. They outlive the handlers, which the factory
-/// replaces every few minutes.
+/// The pickers of one named <see cref="HttpClient"/>, one for each service, endpoint name and list of schemes. They outlive the handlers,
+/// which the factory replaces every few minutes.
 /// </summary>
-/// <param name="directory">Where services are found.</param>
-/// <param name="options">How to choose.</param>
-/// <param name="time">The pickers' clock.</param>
 internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOptions options, TimeProvider time) : IDisposable
 {
-    /// <summary>
-    /// How long a service without instances is waited for: about as long as a restart that was too quick for its callers.
-    /// </summary>
+    /// <summary>How long a request waits for a service that has no instances. It covers a quick restart of the service.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     /// <summary>How often the names are listed while requests use a configured address instead.</summary>
@@ -25,12 +20,8 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
     private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
 
-    /// <summary>Chooses an instance that can be called as the address says, waiting a little for the first one.</summary>
-    /// <param name="address">The service and its schemes.</param>
-    /// <param name="key">What to choose by.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The call in flight.</returns>
-    /// <exception cref="HttpRequestException">There is no instance, or an outage, which is then the inner exception.</exception>
+    /// <summary>Picks an instance that supports the address. If there is none, waits briefly for one.</summary>
+    /// <exception cref="HttpRequestException">No instance is available. If the cause is an outage, it is the inner exception.</exception>
     public async ValueTask<ServicePicker.Call> BeginCallAsync(LogicalAddress address, string? key, CancellationToken cancellationToken)
     {
         (string Host, string Schemes) target = (address.Host, string.Join('+', address.Schemes));
@@ -84,9 +75,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         (service, address.Host, string.Join('+', address.Schemes)),
         _ => new(() => new(directory.Observe(service), options, time, token => directory.GetServicesAsync(token).AsTask(), address.Fits))).Value;
 
-    /// <summary>The circuit breaker of the instance that is called.</summary>
-    /// <param name="call">The call.</param>
-    /// <returns>It lives as long as the instance is registered.</returns>
+    /// <summary>Returns the circuit breaker of a call's instance. The breaker lives as long as the instance is registered.</summary>
     public InstanceBreaker BreakerOf(ServicePicker.Call call) =>
         _breakers.GetValue(call.Load, load => new(load, options.ConfigureCircuitBreaker, time));
 
@@ -101,7 +90,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
             + $"{string.Join(" or ", address.Schemes)} port. Check that the service is registered (names are case-insensitive)."
         : $"Cannot look up service '{address.Service}' because no coordination server is reachable. {outage.Message}";
 
-    /// <summary>The name of a service, which may have capitals where the host of a URI has none.</summary>
+    /// <summary>Looks up the registered spelling of a service name, because the host of a URI is always lowercase.</summary>
     private async Task<NameLookup> FindNameAsync((string Host, string Schemes) target)
     {
         string host = new LogicalAddress(target.Host, []).Service;

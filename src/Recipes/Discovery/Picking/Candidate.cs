@@ -1,15 +1,15 @@
 namespace Coordination.Recipes;
 
 /// <summary>An instance that can be picked.</summary>
-/// <param name="Instance">As it describes itself now.</param>
-/// <param name="Load">What this process knows of it, for as long as it is registered.</param>
+/// <param name="Instance">The latest description of the instance.</param>
+/// <param name="Load">The local load and failure state, kept for as long as the instance is registered.</param>
 internal sealed record Candidate(ServiceInstance Instance, CandidateLoad Load)
 {
-    /// <summary>Its weight, once <see cref="WeightedRule"/> has asked for it.</summary>
+    /// <summary>The instance's weight, cached by <see cref="WeightedRule"/>.</summary>
     public int? Weight { get; set; }
 }
 
-/// <summary>What this process knows of an instance. Touched by any thread.</summary>
+/// <summary>The load and failure state of an instance in this process. Any thread can access it.</summary>
 /// <param name="id">The instance's id.</param>
 /// <param name="set">The candidates of the same picker.</param>
 internal sealed class CandidateLoad(string id, CandidateSet set)
@@ -17,21 +17,20 @@ internal sealed class CandidateLoad(string id, CandidateSet set)
     private int _outstanding;
     private long _downUntil;
 
-    /// <summary>The instance's place among all for <see cref="ConsistentHashRule"/>.</summary>
+    /// <summary>The hash of the instance's ID, for <see cref="ConsistentHashRule"/>.</summary>
     public ulong Hash { get; } = StableHash.Of(id);
 
     /// <summary>The number of calls in flight.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
 
-    /// <summary>What <see cref="WeightedRule"/> owes it.</summary>
+    /// <summary>The credit that the instance has accumulated under <see cref="WeightedRule"/>.</summary>
     public long Credit { get; set; }
 
-    /// <summary>A call began or ended.</summary>
-    /// <param name="change">1 or -1.</param>
+    /// <summary>Adds 1 when a call begins, or -1 when it ends.</summary>
     public void Count(int change) => Interlocked.Add(ref _outstanding, change);
 
-    /// <summary>Leaves it out for a time from now on.</summary>
-    /// <param name="length">How long; zero to take it in again.</param>
+    /// <summary>Excludes the instance from picks for a time, starting now.</summary>
+    /// <param name="length">The duration, or zero to include the instance again.</param>
     /// <param name="time">The picker's clock.</param>
     public void LeaveOut(TimeSpan length, TimeProvider time)
     {
@@ -40,8 +39,6 @@ internal sealed class CandidateLoad(string id, CandidateSet set)
         set.NoteDown(until);
     }
 
-    /// <summary>Whether it is left out.</summary>
-    /// <param name="now">A timestamp of the picker's clock.</param>
-    /// <returns>True if so.</returns>
+    /// <summary>Returns whether the instance is excluded at <paramref name="now"/>, a timestamp of the picker's clock.</summary>
     public bool IsDown(long now) => now < Volatile.Read(ref _downUntil);
 }

@@ -5,9 +5,7 @@ internal abstract class PickRule
 {
     private uint _turn;
 
-    /// <summary>The rule for a strategy.</summary>
-    /// <param name="options">Strategy and numbers.</param>
-    /// <returns>The rule.</returns>
+    /// <summary>Creates the rule for the configured strategy.</summary>
     public static PickRule Of(ServicePickerOptions options) => options.Strategy switch
     {
         PickStrategy.RoundRobin => new RoundRobinRule(),
@@ -19,18 +17,13 @@ internal abstract class PickRule
         _ => throw new ArgumentOutOfRangeException(nameof(options), options.Strategy, "Strategy is not a defined PickStrategy value."),
     };
 
-    /// <summary>Chooses.</summary>
-    /// <param name="candidates">At least one.</param>
-    /// <param name="key">What to choose by, for rules that do.</param>
-    /// <returns>One of them.</returns>
+    /// <summary>Selects one candidate from a span that is not empty. Only <see cref="ConsistentHashRule"/> uses the key.</summary>
     public abstract Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key);
 
-    /// <summary>Any of them; nothing about it must be unpredictable.</summary>
+    /// <summary>Selects a random candidate. The choice does not need to be cryptographically secure.</summary>
     protected static Candidate Any(ReadOnlySpan<Candidate> candidates) => candidates[Random.Shared.Next(candidates.Length)];
 
-    /// <summary>Whose turn it is.</summary>
-    /// <param name="candidates">At least one.</param>
-    /// <returns>An index.</returns>
+    /// <summary>Returns the next index in round-robin order.</summary>
     protected int NextTurn(ReadOnlySpan<Candidate> candidates) => (int)(unchecked(_turn++) % (uint)candidates.Length);
 }
 
@@ -66,7 +59,7 @@ internal sealed class LeastOutstandingRule : PickRule
 {
     public override Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key)
     {
-        // From another one each time, so that equals take turns.
+        // Start at a different candidate each time, so that ties are resolved by round robin.
         int first = NextTurn(candidates);
         Candidate least = candidates[first];
         for (int i = 1; i < candidates.Length; i++)
@@ -80,7 +73,7 @@ internal sealed class LeastOutstandingRule : PickRule
     }
 }
 
-/// <summary>Smooth: with weights 3 and 1 it gives a, a, b, a and not a, a, a, b.</summary>
+/// <summary>Smooth weighted round robin: the weights 3 and 1 produce a, a, b, a instead of a, a, a, b.</summary>
 /// <param name="weight">The weight of an instance.</param>
 internal sealed class WeightedRule(Func<ServiceInstance, int> weight) : PickRule
 {
@@ -107,10 +100,10 @@ internal sealed class WeightedRule(Func<ServiceInstance, int> weight) : PickRule
 }
 
 /// <summary>
-/// Every key ranks the instances by itself (rendezvous hashing), and takes the first that has room. So a key moves only if its own instance
-/// goes, comes or is full.
+/// Rendezvous hashing with bounded loads: each key ranks the instances and uses the highest one that is not full. A key therefore moves
+/// only if its instance is added, removed or full.
 /// </summary>
-/// <param name="bound">How many times the average one instance may have.</param>
+/// <param name="bound">The maximum number of in-flight calls per instance, as a multiple of the average.</param>
 internal sealed class ConsistentHashRule(double bound) : PickRule
 {
     public override Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key)
@@ -132,7 +125,7 @@ internal sealed class ConsistentHashRule(double bound) : PickRule
                 (best, highest) = (candidate, rank);
         }
 
-        // Calls that begin meanwhile may have filled them all.
+        // Concurrent calls may have filled every instance since the total was computed.
         return best ?? Any(candidates);
     }
 }

@@ -75,10 +75,7 @@ internal sealed class ServicePicker : IServicePicker
 
     public IServiceCall? BeginCall(string? key = null) => ChooseNow(key) is { } candidate ? new Call(this, candidate) : null;
 
-    /// <summary>As <see cref="BeginCall"/>, waiting for the first instance.</summary>
-    /// <param name="key">What to choose by.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The call in flight.</returns>
+    /// <summary>Like <see cref="BeginCall"/>, but waits until an instance is available.</summary>
     public async ValueTask<Call> BeginCallAsync(string? key, CancellationToken cancellationToken) =>
         new Call(this, await ChooseAsync(key, cancellationToken));
 
@@ -183,10 +180,10 @@ internal sealed class ServicePicker : IServicePicker
             Load.Count(1);
         }
 
-        /// <summary>What this process knows of the instance.</summary>
+        /// <summary>The instance's load and failure state in this process.</summary>
         public CandidateLoad Load { get; }
 
-        /// <summary>Whether the instance would be left out if there were another one.</summary>
+        /// <summary>Whether the instance is marked as down, and was picked only because all instances are.</summary>
         public bool IsLastResort { get; }
 
         public ServiceInstance Instance { get; }

@@ -75,15 +75,13 @@ public sealed class ServicePickerOptions
     /// </remarks>
     public Action<CircuitBreakerStrategyOptions<HttpResponseMessage>>? ConfigureCircuitBreaker { get; set; }
 
-    /// <summary>Refuses what makes no sense.</summary>
-    /// <param name="options">The options.</param>
-    /// <returns>The same.</returns>
+    /// <summary>Validates the options and returns them.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The bound is not above 1, or the down time is negative.</exception>
     internal static ServicePickerOptions Checked(ServicePickerOptions options) =>
         options.Violation() is { } violation ? throw new ArgumentOutOfRangeException(nameof(options), violation) : options;
 
-    /// <summary>Says what makes no sense.</summary>
-    /// <returns>Null if everything does.</returns>
+    /// <summary>Validates the options.</summary>
+    /// <returns>The error message, or null if the options are valid.</returns>
     internal string? Violation()
     {
         if (double.IsNaN(LoadBound) || LoadBound <= 1)

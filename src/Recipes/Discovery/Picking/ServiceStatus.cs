@@ -3,13 +3,11 @@ using System.Text.Json;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Reads the status that an instance of Spring Cloud has in the metadata of its payload, where an operator takes it out of service.
+/// Reads the status that Spring Cloud stores in an instance's payload metadata. Operators use it to take an instance out of service.
 /// </summary>
 internal static class ServiceStatus
 {
-    /// <summary>Whether Spring Cloud's own callers would call the instance.</summary>
-    /// <param name="instance">The instance.</param>
-    /// <returns>False if it has a status other than <c>UP</c>.</returns>
+    /// <summary>Returns whether Spring Cloud clients would call the instance: its status is missing or <c>UP</c>.</summary>
     public static bool IsUp(ServiceInstance instance)
     {
         string? status = instance.Payload?.Find<string>(Read);

@@ -1,14 +1,12 @@
 namespace Coordination.Recipes;
 
-/// <summary>A hash that is the same in every process, unlike <see cref="string.GetHashCode()"/>. Spreads well; keeps no secrets.</summary>
+/// <summary>A non-cryptographic hash that is the same in every process, unlike <see cref="string.GetHashCode()"/>.</summary>
 internal static class StableHash
 {
     private const ulong Offset = 0xcbf29ce484222325;
     private const ulong Prime = 0x100000001b3;
 
-    /// <summary>Hashes a text: FNV-1a over its UTF-16 units, then mixed.</summary>
-    /// <param name="text">The text.</param>
-    /// <returns>The hash.</returns>
+    /// <summary>Computes FNV-1a over the UTF-16 code units, then applies <see cref="Mix"/>.</summary>
     public static ulong Of(string text)
     {
         ulong hash = Offset;
@@ -17,9 +15,7 @@ internal static class StableHash
         return Mix(hash);
     }
 
-    /// <summary>Spreads every bit over all (the last step of MurmurHash3).</summary>
-    /// <param name="value">A value.</param>
-    /// <returns>Another one, never the same for two.</returns>
+    /// <summary>The finalizer of MurmurHash3: a one-to-one mapping in which every input bit affects every output bit.</summary>
     public static ulong Mix(ulong value)
     {
         value = (value ^ (value >> 33)) * 0xff51afd7ed558ccd;
