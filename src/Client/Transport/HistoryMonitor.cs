@@ -2,12 +2,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>Tells the application when the servers have lost data that the client has seen, or were restored. Requires the I/O lock.</summary>
+/// <summary>
+/// Notifies the application when the servers have lost data that the client has seen, or were restored. Requires the I/O lock.
+/// </summary>
 internal sealed class HistoryMonitor(ClientSession session, SessionPublisher publisher, RequestPipeline requests, ILogger log)
 {
     private readonly SeenHistory _seen = session.Seen;
 
-    /// <summary>Asks what the servers' history has become, ahead of the queued requests. Otherwise an idle client would learn it late.</summary>
+    /// <summary>
+    /// Sends the requests that detect a history reset, ahead of the queued ones. Otherwise an idle client would detect it late.
+    /// </summary>
     public void Connected(ServerConnection connection, TimeSpan now)
     {
         if (_seen.ToCompare != 0 || (_seen.WasRefused && _seen.Restore.NeedsResponse))
@@ -17,7 +21,7 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
             requests.Write(connection, new IdentityRequest(identity => ReportRestore(_seen.Restore.IdentityRead(identity))), now);
     }
 
-    /// <summary>Takes the zxid of a response on an established connection.</summary>
+    /// <summary>Checks the zxid of a response on an established connection.</summary>
     public void Responded(long zxid)
     {
         // A read-only server may lag behind the ensemble, so its zxid proves nothing.

@@ -49,7 +49,7 @@ internal static class ConnectionStringParser
         return (servers, chroot);
     }
 
-    // The other messages quote the text.
+    // Checked before the other errors, because their messages quote the text and would reveal the password.
     private static bool HasPassword(string text) =>
         text.Contains("password=", StringComparison.OrdinalIgnoreCase) || text.Contains("pwd=", StringComparison.OrdinalIgnoreCase);
 

@@ -8,7 +8,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class SaslAuthenticator(SaslOptions options, TimeSpan ticketTimeout, RequestInbox inbox)
 {
-    // No other request is in flight during the exchange, so any ordinary xid will do.
+    // No other request is in flight during the exchange, so any ordinary xid works.
     private const int Xid = 1;
 
     // An abandoned attempt occupies a thread for as long as the KDC is silent.
