@@ -73,13 +73,13 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         }
     }
 
-    /// <summary>Probes for the members that the connection string lacks.</summary>
+    /// <summary>Creates probes for the members that the connection string does not list.</summary>
     private ServerProbe[] Unlisted(List<ServerProbe> listed, EnsembleServer[] answers, QuorumConfiguration? configuration, TimeSpan timeout)
     {
         if (configuration is null || tls is not null)
             return [];
 
-        // Behind address translation, as with a container's published ports, unidentified addresses stand for the remaining members.
+        // Behind address translation, as with a container's published ports, unidentified addresses may be the remaining members.
         QuorumMember[] missing = [.. configuration.Members.Where(member => !listed.Exists(probe => probe.Id == member.Id))];
         if (listed.Where((probe, i) => probe.Id is null && answers[i].Role != ServerRole.Standalone).Count() >= missing.Length)
             return [];
