@@ -10,7 +10,7 @@ namespace Coordination.Client;
 /// <param name="time">Times the wait for the logger.</param>
 internal sealed class AsideLogger(ILogger inner, TimeProvider time) : ILogger, IThreadPoolWorkItem
 {
-    // An outage logs two entries. A backlog of this size means that the logger is stuck.
+    // An outage logs only two entries, so a backlog of this size means that the logger is blocked.
     private const int Bound = 1024;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -40,7 +40,7 @@ internal sealed class AsideLogger(ILogger inner, TimeProvider time) : ILogger, I
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         TryAdd(() => inner.Log(logLevel, eventId, state, exception, formatter));
 
-    /// <summary>Waits until what was logged before is written, but not for long.</summary>
+    /// <summary>Waits up to one second for the earlier entries to be written.</summary>
     /// <returns>A task that never fails.</returns>
     public async Task WrittenAsync()
     {
@@ -81,7 +81,7 @@ internal sealed class AsideLogger(ILogger inner, TimeProvider time) : ILogger, I
             }
             catch (Exception)
             {
-                // There is nowhere to tell it.
+                // The logger itself failed, so the error cannot be reported.
             }
         }
     }
@@ -93,7 +93,7 @@ internal sealed class AsideLogger(ILogger inner, TimeProvider time) : ILogger, I
             if (_waiting.Count == Bound)
                 return false;
 
-            // The caller's scopes and trace belong to the line.
+            // Capture the execution context, so that the entry keeps the caller's scopes and trace.
             _waiting.Enqueue((write, ExecutionContext.Capture()));
             if (_running)
                 return true;

@@ -2,18 +2,14 @@ using System.Diagnostics.Metrics;
 
 namespace Coordination.Client;
 
-/// <summary>How a client is at the moment at which a listener asks.</summary>
+/// <summary>The observable gauges that report a client's current state.</summary>
 internal sealed class ClientGauges
 {
     private readonly KeyValuePair<string, object?>[] _client;
     private readonly (SessionState State, KeyValuePair<string, object?>[] Tags)[] _states;
     private volatile SessionLoop? _loop;
 
-    /// <summary>Makes the instruments.</summary>
-    /// <param name="meter">The client's.</param>
-    /// <param name="loop">The session's thread.</param>
-    /// <param name="metrics">Counts guaranteed deletes.</param>
-    /// <param name="client">Tells this client from others; may be empty.</param>
+    /// <summary>Creates the gauges. The <paramref name="client"/> tags distinguish this client from others, and can be empty.</summary>
     public ClientGauges(Meter meter, SessionLoop loop, ClientMetrics metrics, KeyValuePair<string, object?>[] client)
     {
         _client = client;
@@ -30,7 +26,7 @@ internal sealed class ClientGauges
             "Number of pending guaranteed deletes.");
     }
 
-    /// <summary>Says nothing more, and lets go of the client. An instrument cannot be taken from its meter.</summary>
+    /// <summary>Stops reporting and releases the client, because an instrument cannot be removed from its meter.</summary>
     public void Stop() => _loop = null;
 
     private IEnumerable<Measurement<int>> StateNow()

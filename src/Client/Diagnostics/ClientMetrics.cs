@@ -25,10 +25,10 @@ internal sealed class ClientMetrics : IDisposable
     private int _pendingDeletes;
     private ClientGauges? _gauges;
 
-    /// <summary>Makes the instruments.</summary>
-    /// <param name="factory">The application's; null for a meter of this client's own.</param>
-    /// <param name="name">Tells this client from the others of the process; null for none.</param>
-    /// <param name="disabled">Makes none.</param>
+    /// <summary>Creates the instruments.</summary>
+    /// <param name="factory">The application's meter factory, or null to give this client its own meter.</param>
+    /// <param name="name">The tag value that distinguishes this client from others in the process, or null for no tag.</param>
+    /// <param name="disabled">Whether to create no instruments.</param>
     public ClientMetrics(IMeterFactory? factory, string? name, bool disabled)
     {
         _client = name is null ? [] : [new("coordination.client", name)];
@@ -53,14 +53,13 @@ internal sealed class ClientMetrics : IDisposable
     /// <summary>The number of pending guaranteed deletes.</summary>
     public int PendingDeletes => Volatile.Read(ref _pendingDeletes);
 
-    /// <summary>Lets listeners ask how the client is.</summary>
-    /// <param name="loop">The session's thread.</param>
+    /// <summary>Creates the gauges that report the state of the session.</summary>
     public void Show(SessionLoop loop) => _gauges = _meter is null ? null : new(_meter, loop, this, _client);
 
-    /// <summary>Notes the duration of an operation.</summary>
-    /// <param name="operation">Its name.</param>
-    /// <param name="elapsed">From call to answer.</param>
-    /// <param name="error">The exception's type or the server's code; null for none.</param>
+    /// <summary>Records the duration of an operation.</summary>
+    /// <param name="operation">The name of the operation.</param>
+    /// <param name="elapsed">The time from the call to its result.</param>
+    /// <param name="error">The exception type or the server's error code, or null on success.</param>
     public void Operation(string operation, TimeSpan elapsed, string? error)
     {
         if (!MeasuresDuration)
@@ -75,27 +74,26 @@ internal sealed class ClientMetrics : IDisposable
         }
         catch (Exception)
         {
-            // The call has its answer all the same.
+            // A failing listener must not fail the call.
         }
     }
 
-    /// <summary>Notes a connection after an outage.</summary>
+    /// <summary>Counts a reconnect after an outage.</summary>
     public void Reconnected() => Count(_reconnects);
 
-    /// <summary>Notes a lost session.</summary>
+    /// <summary>Counts a lost session.</summary>
     public void SessionLost() => Count(_lostSessions);
 
     /// <summary>Counts a write whose outcome is unknown.</summary>
     public void OutcomeUnknown() => Count(_unknownOutcomes);
 
-    /// <summary>Notes that a guaranteed delete began or ended.</summary>
-    /// <param name="change">1 or -1.</param>
+    /// <summary>Adds 1 when a guaranteed delete begins, or -1 when it ends.</summary>
     public void PendingDelete(int change) => Interlocked.Add(ref _pendingDeletes, change);
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        // A meter of the application's factory belongs to the factory, and outlives the client.
+        // A meter from the application's factory outlives the client, so its gauges must stop reporting.
         _gauges?.Stop();
         if (_ownsMeter)
             _meter?.Dispose();
@@ -109,7 +107,7 @@ internal sealed class ClientMetrics : IDisposable
         }
         catch (Exception)
         {
-            // There is nowhere to tell it.
+            // A failing listener must not affect the session.
         }
     }
 }

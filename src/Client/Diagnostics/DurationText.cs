@@ -6,8 +6,6 @@ namespace Coordination.Client;
 internal static class DurationText
 {
     /// <summary>Formats a duration with a unit, such as <c>50 ms</c> or <c>1.5 s</c>.</summary>
-    /// <param name="value">The duration.</param>
-    /// <returns>The text.</returns>
     public static string Of(TimeSpan value) => Math.Abs(value.TotalSeconds) switch
     {
         > 0 and < 1 => string.Create(CultureInfo.InvariantCulture, $"{value.TotalMilliseconds:0.####} ms"),

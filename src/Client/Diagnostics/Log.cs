@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>Every log message of this assembly. A broken connection is one line when it begins and one when it ends.</summary>
+/// <summary>All log events of this assembly. A lost connection logs one entry when the outage begins and one when it ends.</summary>
 internal static partial class Log
 {
     [LoggerMessage(1, LogLevel.Information, "Connected to {Server} with new session 0x{SessionId:x} (session timeout {Timeout})")]
