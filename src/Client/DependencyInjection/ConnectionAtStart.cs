@@ -5,12 +5,9 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Client;
 
 /// <summary>
-/// Holds up the start of the application until the first connection stands, if it was asked to. A server of this same process starts only
-/// after the first phase, so a client of that server is waited for in the last.
+/// Delays the application's startup until the client is connected, if <see cref="CoordinationOptions.WaitForConnectionAtStart"/> is set. An
+/// embedded server starts only after the host's first phase, so its client is awaited in the last phase.
 /// </summary>
-/// <param name="services">The container.</param>
-/// <param name="optionsName">The client's options.</param>
-/// <param name="key">The client's key.</param>
 internal sealed class ConnectionAtStart(IServiceProvider services, string optionsName, object? key) : IHostedLifecycleService
 {
     /// <inheritdoc/>

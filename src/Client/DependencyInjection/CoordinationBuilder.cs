@@ -12,10 +12,10 @@ internal sealed class CoordinationHooks
     /// <summary>Replaces the reconnect pipeline.</summary>
     public Action<ResiliencePipelineBuilder>? ConfigureRetry { get; set; }
 
-    /// <summary>Decides how often a call is made again.</summary>
+    /// <summary>Configures the retries of calls that had no effect.</summary>
     public Action<ResiliencePipelineBuilder>? ConfigureCallRetry { get; set; }
 
-    /// <summary>The application's say in TLS.</summary>
+    /// <summary>Adjusts the TLS options of each connection.</summary>
     public Action<SslClientAuthenticationOptions>? ConfigureTls { get; set; }
 
     /// <summary>Chooses ACLs by path.</summary>
@@ -28,8 +28,6 @@ internal sealed class CoordinationHooks
 }
 
 /// <summary>The builder of one client.</summary>
-/// <param name="services">The services.</param>
-/// <param name="serviceKey">The client's key.</param>
 internal sealed class CoordinationBuilder(IServiceCollection services, object? serviceKey) : ICoordinationBuilder
 {
     /// <inheritdoc/>
@@ -41,22 +39,14 @@ internal sealed class CoordinationBuilder(IServiceCollection services, object? s
     /// <summary>The name of the client's options.</summary>
     public string OptionsName { get; } = NameOf(serviceKey);
 
-    /// <summary>The name of the options of the client with a key.</summary>
-    /// <param name="key">The key.</param>
-    /// <returns>The key's text, or the default name.</returns>
+    /// <summary>Returns the name of a client's options: the key as a string, or the default name if there is no key.</summary>
     public static string NameOf(object? key) => key?.ToString() ?? Options.DefaultName;
 
-    /// <summary>The client with a key.</summary>
-    /// <param name="services">The container.</param>
-    /// <param name="key">The key.</param>
-    /// <returns>The client.</returns>
+    /// <summary>Resolves the client with a key, or the default client if the key is null.</summary>
     public static CoordinationClient ClientOf(IServiceProvider services, object? key) =>
         key is null ? services.GetRequiredService<CoordinationClient>() : services.GetRequiredKeyedService<CoordinationClient>(key);
 
-    /// <summary>The server of this process that a client may use: the one under its key, else the one without a key.</summary>
-    /// <param name="services">The container.</param>
-    /// <param name="key">The client's key.</param>
-    /// <returns>The endpoint, or null.</returns>
+    /// <summary>Resolves the in-process server for a client: the one with the same key, or else the one without a key.</summary>
     public static ICoordinationEndpoint? EndpointOf(IServiceProvider services, object? key) =>
         (key is null ? null : services.GetKeyedService<ICoordinationEndpoint>(key)) ?? services.GetService<ICoordinationEndpoint>();
 }

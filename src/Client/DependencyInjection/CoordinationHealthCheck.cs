@@ -3,14 +3,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Coordination.Client;
 
 /// <summary>
-/// Tells the state of one client, and whether the ensemble behind its server answers: a server cut off from its quorum keeps connections
-/// for a while. A client never used is connected. However often it is asked, and by however many, that costs the ensemble little: see
-/// <see cref="QuorumInquiry"/>.
+/// Reports the state of one client and whether a quorum responds, because a server that has lost its quorum keeps its connections for a
+/// while. The check connects a client that has not been used yet. <see cref="QuorumInquiry"/> limits the load that frequent or concurrent
+/// checks put on the ensemble.
 /// </summary>
-/// <param name="client">The client.</param>
 internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHealthCheck
 {
-    /// <summary>How often a connection may break while the ensemble is asked.</summary>
+    /// <summary>The maximum number of connections that one check tries.</summary>
     private const int MostConnections = 3;
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
@@ -53,9 +52,10 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     }
 
     /// <summary>
-    /// Asks whether a quorum answers, if there is a connection. One that breaks says nothing about that: the next one is given as long.
+    /// Checks whether a quorum responds. A lost connection says nothing about the quorum, so the check is repeated on the next connection
+    /// with a new timeout.
     /// </summary>
-    /// <returns>The state, and what the quorum has to say; nothing without a connection.</returns>
+    /// <returns>The session state and the result, which is <see cref="QuorumAnswer.Broken"/> if there is no connection.</returns>
     private async Task<(SessionState State, QuorumAnswer Answer)> LookAsync(CancellationToken cancellationToken)
     {
         if (client.State is var before and not SessionState.Connected)
@@ -63,7 +63,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
 
         for (int i = 0; i < MostConnections; i++)
         {
-            // Every connection has an object of its own, which is there before its state is told.
+            // Each connection has its own SessionInfo, which is set before the state changes, so a different object means a reconnect.
             SessionInfo asked = client.Session;
             QuorumAnswer answer = await AskAsync(cancellationToken);
             SessionState state = client.State;

@@ -3,9 +3,9 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Client;
 
-/// <summary>Refuses options at the start of the application rather than at their first use.</summary>
-/// <param name="optionsName">The client's options.</param>
-/// <param name="services">To see whether this process has a server, and what code has added to the options.</param>
+/// <summary>Validates the options when the application starts instead of when the client is first used.</summary>
+/// <param name="optionsName">The name of the client's options.</param>
+/// <param name="services">The container, which supplies the embedded server and the client's hooks.</param>
 /// <param name="key">The client's key.</param>
 internal sealed class CoordinationOptionsValidator(string optionsName, IServiceProvider services, object? key)
     : IValidateOptions<CoordinationOptions>

@@ -101,7 +101,7 @@ public static class CoordinationServiceCollectionExtensions
         OptionsBuilder<CoordinationOptions> options = services.AddOptions<CoordinationOptions>(builder.OptionsName);
         configure(options);
 
-        // A second call adds its settings to the first one's client and nothing else.
+        // A second call only adds its settings to the client that the first call registered.
         if (services.Any(service => service.ServiceType == typeof(CoordinationClient) && Equals(service.ServiceKey, key)))
             return builder;
 
