@@ -34,7 +34,7 @@ public enum Permissions
 /// <param name="Id">The identity in the scheme's format, for example <c>bob:base64</c> or <c>10.0.0.0/8</c>.</param>
 public readonly record struct Acl(Permissions Permissions, string? Scheme, string? Id) : IJuteRecord<Acl>
 {
-    /// <summary>The least number of bytes an entry takes: permissions and two empty strings.</summary>
+    /// <summary>The minimum serialized size of an entry, in bytes: the permissions and two empty strings.</summary>
     internal const int MinimumSize = 12;
 
     /// <summary>An ACL that grants all permissions to every client.</summary>

@@ -116,7 +116,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         if (_bytes.Length - _length >= room)
             return;
 
-        // Only Dispose leaves the buffer without memory: renting again would leak it.
+        // The array is empty only after Dispose. Renting another one then would leak it.
         ObjectDisposedException.ThrowIf(_bytes.Length == 0, this);
         int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + room));
         byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, checked(_length + room)));

@@ -26,7 +26,7 @@ public static class JavaProperties
     {
         List<PropertyEntry> entries = [];
 
-        // Not at form feeds and Unicode's other line ends: to Java they are no ends of lines.
+        // Java does not treat form feeds or other Unicode line separators as line ends.
         string[] lines = text.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         for (int i = 0; i < lines.Length; i++)
         {

@@ -1,9 +1,9 @@
 namespace Coordination.Protocol;
 
-/// <summary>The traces that a restore leaves in a history. The server writes them, and the client recognizes them.</summary>
+/// <summary>The markers that a restore leaves in the data. The server writes them, and the client recognizes them.</summary>
 internal static class RestoredHistory
 {
-    /// <summary>A restore chooses at least this epoch. Elections alone do not get there.</summary>
+    /// <summary>The lowest epoch that a restore chooses. Elections alone do not reach it.</summary>
     public const int FirstEpoch = 1 << 24;
 
     /// <summary>The znode with the ensemble's identity. Each restore writes a new one.</summary>

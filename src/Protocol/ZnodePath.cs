@@ -100,7 +100,7 @@ public readonly record struct ZnodePath : ISpanParsable<ZnodePath>, IComparable<
         if (path[^1] == '/')
             return "it ends with '/'";
 
-        // Nearly all paths are plain, which is seen many characters at a time.
+        // A vectorized fast path for the common case: printable ASCII without empty or dot segments.
         if (!path.AsSpan().ContainsAnyExceptInRange(' ', '~') && !path.Contains("//", StringComparison.Ordinal) && !path.Contains("/.", StringComparison.Ordinal))
             return null;
 

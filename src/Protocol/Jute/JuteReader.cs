@@ -200,10 +200,10 @@ public ref struct JuteReader
 
     private static JuteFormatException NullText(int at) => new(JuteError.NullText, at, $"At byte {at}: a required string is null.");
 
-    /// <summary>Text out of UTF-8; what is no UTF-8 becomes U+FFFD.</summary>
+    /// <summary>Decodes UTF-8, and replaces invalid bytes with U+FFFD.</summary>
     internal static string TextOf(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : Repair(bytes);
 
-    /// <summary>The decoder of <see cref="Encoding"/> makes an array for every bad byte, which is 38 bytes of garbage for each of a hostile frame.</summary>
+    /// <summary>Avoids the decoder of <see cref="Encoding"/>, which allocates 38 bytes for every invalid byte of a hostile frame.</summary>
     private static string Repair(ReadOnlySpan<byte> bytes)
     {
         char[] rented = ArrayPool<char>.Shared.Rent(bytes.Length);

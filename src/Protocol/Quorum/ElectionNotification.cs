@@ -88,7 +88,7 @@ public readonly record struct ElectionNotification(
 
         long epoch = reader.ReadInt64();
 
-        // Servers of 3.4 send 40 bytes whether or not they put a version into the last four.
+        // ZooKeeper 3.4 sends 40 bytes whether or not the last four contain a version.
         if (message.Length is LengthWithoutVersion or LengthWithoutUsedVersion)
             return new(state, leader, zxid, round, epoch, 0, null);
 

@@ -27,10 +27,10 @@ public readonly record struct HostPort(string Host, int Port)
     /// <returns>The host and port.</returns>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Bracketed(Host)}:{Port}");
 
-    /// <summary>Brackets for whatever holds a colon.</summary>
+    /// <summary>Puts brackets around a host that contains a colon, which is an IPv6 address.</summary>
     internal static string Bracketed(string host) => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
 
-    /// <summary>Splits a host, which may stand in brackets, from the fields behind it.</summary>
+    /// <summary>Splits a host, which may be in brackets, from the colon-separated fields after it.</summary>
     internal static bool TrySplit(string text, out string host, out string[] rest)
     {
         host = "";

@@ -11,7 +11,7 @@ public sealed class QuorumConfigurationException(int line, string message) : For
     public int Line { get; } = line;
 }
 
-/// <summary>Makes a configuration of the lines of a properties file. Good for one text.</summary>
+/// <summary>Builds a configuration from the entries of a properties file. Each instance can be used only once.</summary>
 internal sealed class QuorumConfigurationReader
 {
     private const string ServerPrefix = "server.";
@@ -93,7 +93,7 @@ internal sealed class QuorumConfigurationReader
             throw Invalid(entry, $"is a duplicate weight for server {id}");
     }
 
-    /// <summary>With groups every participant is in exactly one, and weighs 1 unless a line says otherwise.</summary>
+    /// <summary>If there are groups or weights, every participant must be in a group. Its default weight is 1.</summary>
     private void CheckParticipants()
     {
         if (_groups.Count == 0 && _weights.Count == 0)

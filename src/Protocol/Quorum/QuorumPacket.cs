@@ -8,7 +8,7 @@ namespace Coordination.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AuthId(string? Scheme, string? Id) : IJuteRecord<AuthId>
 {
-    /// <summary>The least number of bytes it takes: two empty strings.</summary>
+    /// <summary>The minimum serialized size, in bytes: two empty strings.</summary>
     internal const int MinimumSize = 8;
 
     /// <inheritdoc/>

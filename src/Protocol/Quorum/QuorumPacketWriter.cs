@@ -190,6 +190,6 @@ public static class QuorumPacketWriter
         writer.WriteInt64(zxid.Value);
     }
 
-    /// <summary>Requests alone carry identities.</summary>
+    /// <summary>Writes a null list of identities, because only requests carry them.</summary>
     private static void End(ref JuteWriter writer) => writer.WriteInt32(-1);
 }

@@ -75,7 +75,7 @@ public static class QuorumReconfiguration
         return member.ClientAddress is { } client ? addresses.Append(client) : addresses;
     }
 
-    /// <summary>An address that means another machine on each machine cannot clash.</summary>
+    /// <summary>A loopback or wildcard address refers to each server's own machine, so it cannot conflict.</summary>
     private static bool IsLocal(string host) =>
         host == "localhost"
         || (IPAddress.TryParse(host, out IPAddress? address)

@@ -180,7 +180,7 @@ public sealed class SnapshotStreamScanner
         Skip(length == 1 ? 0 : Length(length), length == 1 ? Part.PathByte : Part.Data);
     }
 
-    /// <summary>The root's path is empty, so the path "/" is no znode's.</summary>
+    /// <summary>The path "/" terminates the list of znodes. The root itself has an empty path.</summary>
     private void TakePath(byte value)
     {
         _part = value == (byte)'/' ? Part.SignatureLength : Part.Data;

@@ -119,7 +119,9 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
         }
     }
 
-    /// <summary>Alone such a request has bad arguments; inside a multi it spoils the whole, as at Apache.</summary>
+    /// <summary>
+    /// As in Apache ZooKeeper, a null path makes the whole multi malformed. A single setData only fails with BadArguments.
+    /// </summary>
     private static void RefuseNullPath(JuteReader ahead)
     {
         int at = ahead.Position;
