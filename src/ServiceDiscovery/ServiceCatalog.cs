@@ -53,7 +53,7 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         return instances;
     }
 
-    // Loading the names at startup saves the first request the wait.
+    // Load the names at startup, so that the first request does not have to wait for them.
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _ = _query.Value;
