@@ -20,8 +20,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Java's side of the bars of clients. A line "lock|get address count seconds" opens the sessions and is answered "ready"; an empty line
- * starts the work, whose figures are the next answer; a second empty line closes the sessions, answered "closed".
+ * The Java client process of the client benchmark. The command "lock|get address count seconds" opens the sessions and prints "ready".
+ * An empty line runs the workload and prints its results. A second empty line closes the sessions and prints "closed".
  */
 public final class ClientPeer {
     private static final BufferedReader INPUT = new BufferedReader(new InputStreamReader(System.in));
@@ -90,7 +90,7 @@ public final class ClientPeer {
         try {
             client.create("/client-get", new byte[VALUE_SIZE], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         } catch (KeeperException.NodeExistsException e) {
-            // From an earlier order.
+            // An earlier command created the znode.
         }
         tell("ready");
         INPUT.readLine();
@@ -147,7 +147,7 @@ public final class ClientPeer {
         }
     }
 
-    /** Every answer sends the next request, until time is up. */
+    /** Each response triggers the next request, until the time is over. */
     private static final class Reader implements AsyncCallback.DataCallback {
         private final ZooKeeper client;
         private final long until;
