@@ -6,8 +6,8 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench;
 
 /// <summary>
-/// Drives all servers through all cells, one after the other inside every run, so that what the machine does to one it does to all.
-/// All servers live during the whole comparison; those that are not driven are idle.
+/// Runs every cell on each server in turn, so that a change in the machine's speed affects all servers alike. All servers stay up during
+/// the whole comparison, and are idle while another one is measured.
 /// </summary>
 internal sealed class Comparison(ComparisonOptions options)
 {
@@ -41,7 +41,7 @@ internal sealed class Comparison(ComparisonOptions options)
         Report(names);
     }
 
-    // ours:transport=polling,sync=inPlace starts our server with these settings.
+    // A name such as ours:transport=polling,sync=inPlace starts a Coordination server with those settings.
     private static ServerProcess Start(string name) => name.Split(':', 2) switch
     {
         ["ours"] => KnownServers.Ours(KnownServers.OurName, []),
@@ -51,7 +51,7 @@ internal sealed class Comparison(ComparisonOptions options)
         _ => throw new ArgumentException($"Unknown server '{name}'. Use ours, apache or stub.", nameof(name)),
     };
 
-    // Every second run goes the other way round, so that no server always follows the same one.
+    // The order alternates between runs, so that no server always follows the same one.
     private static void Each(List<ServerProcess> servers, int run, Action<ServerProcess> action)
     {
         foreach (ServerProcess server in run % 2 == 0 ? servers.AsEnumerable().Reverse() : servers)

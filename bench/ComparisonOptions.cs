@@ -2,29 +2,29 @@ using Coordination.Bench.Load;
 
 namespace Coordination.Bench;
 
-/// <summary>What `compare` does.</summary>
+/// <summary>The options of the <c>compare</c> command.</summary>
 internal sealed record ComparisonOptions
 {
-    /// <summary>ours, apache, stub.</summary>
+    /// <summary>The servers to compare: <c>ours</c>, <c>apache</c> or <c>stub</c>.</summary>
     public required IReadOnlyList<string> Servers { get; init; }
 
     public required IReadOnlyList<Cell> Cells { get; init; }
 
     public required int Runs { get; init; }
 
-    /// <summary>Of one drive of one cell.</summary>
+    /// <summary>The duration of one sample of a cell.</summary>
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>Per kind of request and server, before anything is measured.</summary>
+    /// <summary>The warm-up time for each workload and server.</summary>
     public required TimeSpan WarmUp { get; init; }
 
-    /// <summary>What was typed, for the page.</summary>
+    /// <summary>The command line, which is written to the page with the results.</summary>
     public required string CommandLine { get; init; }
 
-    /// <summary>The section of docs/benchmarks.md that receives the table; null for none.</summary>
+    /// <summary>The section of docs/benchmarks.md that receives the table, or null for none.</summary>
     public required string? MarkdownSection { get; init; }
 
-    /// <summary>The matrix: every workload alone, moderately and heavily pipelined; the larger value where it can matter.</summary>
+    /// <summary>Every workload with 1, 10 and 100 sessions. The 1 KiB value is measured only with 10 sessions.</summary>
     public static IReadOnlyList<Cell> Matrix { get; } =
     [
         .. from workload in (Workload[])[Workload.Create, Workload.Set, Workload.Get, Workload.Mixed]
@@ -34,7 +34,7 @@ internal sealed record ComparisonOptions
            select new Cell(workload, shape.Sessions, shape.Pipeline, size),
     ];
 
-    /// <summary>The least that shows a break: for continuous integration.</summary>
+    /// <summary>The smallest matrix that reveals a regression, for continuous integration.</summary>
     public static IReadOnlyList<Cell> QuickMatrix { get; } =
         [.. Matrix.Where(cell => cell.ValueSize == 100 && cell.Sessions <= 10)];
 }

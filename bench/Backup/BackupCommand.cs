@@ -49,7 +49,7 @@ internal static class BackupCommand
 
     private static async Task<(Table Table, bool IsMet)> MeasureAsync(int runs, int znodes)
     {
-        // Periodic snapshots are off, so that the comparison has none.
+        // Periodic snapshots are off, so that the baseline contains no snapshot.
         int port = ServerProcess.FreePort();
         using ServerProcess server = KnownServers.Ours(KnownServers.OurName,
         [

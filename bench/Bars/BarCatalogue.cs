@@ -4,12 +4,12 @@ using Coordination.Bench.Reporting;
 
 namespace Coordination.Bench.Bars;
 
-/// <summary>The works whose bars are driven by the generator, in the order of the table. Values of 100 B unless said.</summary>
+/// <summary>The standalone workloads and their targets, in table order. Values are 100 B unless the name says otherwise.</summary>
 internal static class BarCatalogue
 {
     private const int Watchers = 1000;
 
-    /// <summary>Figures of memory differ by a hundredth from run to run, and a million znodes take a while.</summary>
+    /// <summary>Memory results vary by only about 1% between runs, and creating a million znodes is slow.</summary>
     private const int MemoryRuns = 3;
 
     public static IReadOnlyList<BarWork> Works { get; } =
@@ -46,8 +46,10 @@ internal static class BarCatalogue
         },
     ];
 
-    /// <summary>What starts servers of its own, because it measures memory, starts or snapshots. Each is measured after the works above,
-    /// memory last: it takes longest, and other work on the machine does not change it.</summary>
+    /// <summary>
+    /// The startup, snapshot and memory measurements, which start their own servers and run after <see cref="Works"/>. Memory comes last,
+    /// because it takes longest and other load on the machine does not affect it.
+    /// </summary>
     public static IReadOnlyList<Func<BarSettings, IReadOnlyList<BarRow>>> OnOwnServers { get; } =
     [
         static settings => FootprintCommands.StartRows(FootprintSize.Full, settings.Runs),

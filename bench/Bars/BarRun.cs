@@ -5,19 +5,19 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Bars;
 
-/// <summary>How the bars are measured.</summary>
+/// <summary>The settings of the <c>bars</c> command.</summary>
 /// <param name="Runs">Number of runs. The median is reported.</param>
-/// <param name="Duration">Of one drive.</param>
-/// <param name="WarmUp">Per kind of request and server, before anything is measured.</param>
-/// <param name="Only">Names, or parts of names, of the works to measure; none for all.</param>
-/// <param name="WithMemory">Whether memory and starts are measured too.</param>
+/// <param name="Duration">The duration of one sample.</param>
+/// <param name="WarmUp">The warm-up time for each workload and server.</param>
+/// <param name="Only">Names, or parts of names, of the workloads to measure. Empty for all.</param>
+/// <param name="WithMemory">Whether startup, snapshots and memory are measured too.</param>
 internal sealed record BarSettings(int Runs, TimeSpan Duration, TimeSpan WarmUp, IReadOnlyList<string> Only, bool WithMemory)
 {
     public bool Wants(string name) =>
         Only.Count == 0 || Only.Any(part => name.Contains(part, StringComparison.OrdinalIgnoreCase));
 }
 
-/// <summary>Drives all servers through all works, in turn inside every run, and holds the medians against the bars.</summary>
+/// <summary>Runs every workload on each server in turn, and compares the medians with the targets.</summary>
 internal sealed class BarRun(BarSettings settings)
 {
     private readonly Dictionary<(string Server, string Work), Samples> _samples = [];
@@ -67,7 +67,7 @@ internal sealed class BarRun(BarSettings settings)
 
     private static bool Takes(BarTarget target, BarWork work) => target.Stub == BarStub.None || target.Stub == work.Stub;
 
-    /// <summary>Every compiler and cache of a server has seen the work before it is measured.</summary>
+    /// <summary>Runs each workload once, so that JIT compilation and cold caches do not affect the samples.</summary>
     private void WarmUp(BarTarget target, BarWork[] works)
     {
         foreach (BarWork work in works.Where(work => Takes(target, work)))
@@ -77,7 +77,7 @@ internal sealed class BarRun(BarSettings settings)
         }
     }
 
-    // Every second run goes the other way round, so that no server always follows the same one.
+    // The order alternates between runs, so that no server always follows the same one.
     private void Each(List<BarTarget> targets, int run, BarWork work)
     {
         foreach (BarTarget target in run % 2 == 0 ? targets.AsEnumerable().Reverse() : targets)

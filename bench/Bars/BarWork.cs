@@ -4,11 +4,11 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Bars;
 
-/// <summary>One figure of a work, and what is demanded of it.</summary>
-/// <param name="Figure">Its name and unit.</param>
-/// <param name="Of">Takes it out of the samples of one server.</param>
-/// <param name="Kind">Whether more or less is better.</param>
-/// <param name="Bar">The ratio demanded.</param>
+/// <summary>One metric of a workload, and its target.</summary>
+/// <param name="Figure">The name and unit of the metric.</param>
+/// <param name="Of">Reads the metric from one server's samples.</param>
+/// <param name="Kind">How the result is compared with the target.</param>
+/// <param name="Bar">The target ratio.</param>
 internal sealed record BarDemand(string Figure, Func<Samples, double> Of, BarKind Kind, double Bar)
 {
     public static BarDemand Throughput(double bar) => new("operations/s", samples => samples.PerSecond, BarKind.AtLeastTimesApache, bar);
@@ -20,37 +20,37 @@ internal sealed record BarDemand(string Figure, Func<Samples, double> Of, BarKin
     public static BarDemand P99(double bar) => new("p99 µs", samples => samples.P99, BarKind.AtMostTimesApache, bar);
 }
 
-/// <summary>One row of the table: what the servers are driven through, and the bars.</summary>
-/// <param name="Name">As the table calls it.</param>
-/// <param name="Drive">Drives a server for about so long.</param>
-/// <param name="Demands">The figures that count.</param>
+/// <summary>A standalone workload and its targets.</summary>
+/// <param name="Name">The name in the results.</param>
+/// <param name="Drive">Runs the workload on a server for about the given time.</param>
+/// <param name="Demands">The metrics and their targets.</param>
 internal sealed record BarWork(string Name, Func<BarTarget, TimeSpan, Sample> Drive, params BarDemand[] Demands)
 {
-    /// <summary>The stub this work is compared with: "stub", the one without a log, or none.</summary>
+    /// <summary>The stub server that this workload is compared with.</summary>
     public BarStub Stub { get; init; } = BarStub.Synced;
 
 }
 
-/// <summary>Which stub shows what the generator and the machine allow.</summary>
+/// <summary>The kind of stub server. A stub shows the limit that the load generator and the machine impose.</summary>
 internal enum BarStub
 {
     None,
 
-    /// <summary>Every write synced.</summary>
+    /// <summary>The stub fsyncs every write.</summary>
     Synced,
 
-    /// <summary>Nothing written.</summary>
+    /// <summary>The stub writes no log.</summary>
     WithoutLog,
 }
 
-/// <summary>A server under the bars, with the watchers that stay connected between rounds.</summary>
+/// <summary>A measured server, with the watchers that stay connected between rounds.</summary>
 internal sealed class BarTarget(ServerProcess server, BarStub stub) : IDisposable
 {
     private WatchFanOut? _watchers;
 
     public string Name => server.Name;
 
-    /// <summary>Which of the stubs it is; none for a real server.</summary>
+    /// <summary>The kind of stub, or <see cref="BarStub.None"/> for a real server.</summary>
     public BarStub Stub => stub;
 
     public ServerProcess Server => server;
@@ -68,7 +68,7 @@ internal sealed class BarTarget(ServerProcess server, BarStub stub) : IDisposabl
 
     public Sample Lock(int contenders, TimeSpan duration) => new LockContest(server.EndPoint, server.Id).Drive(contenders, duration);
 
-    /// <summary>Lets the watchers go: their sessions may not burden what is measured next.</summary>
+    /// <summary>Closes the watchers' sessions, so that they do not affect the next measurement.</summary>
     public void EndWatching()
     {
         _watchers?.Dispose();

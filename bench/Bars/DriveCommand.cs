@@ -5,7 +5,7 @@ using Coordination.Bench.Load;
 
 namespace Coordination.Bench.Bars;
 
-/// <summary>`drive`: one kind of load against a server that runs already, for a profiler beside it.</summary>
+/// <summary><c>drive</c>: runs one workload against a server that is already running, for example under a profiler.</summary>
 internal static class DriveCommand
 {
     public static Command Create()

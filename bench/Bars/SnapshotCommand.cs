@@ -9,8 +9,8 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Bars;
 
 /// <summary>
-/// `snapshot`: how long writes take while a snapshot is being written, against how long they take otherwise, in one run. Whether a
-/// snapshot is being written is seen at its unfinished file.
+/// <c>snapshot</c>: compares write latency with and without a snapshot in progress, in one run. A snapshot counts as in progress while its
+/// temporary file exists.
 /// </summary>
 internal static class SnapshotCommand
 {
@@ -18,7 +18,7 @@ internal static class SnapshotCommand
     private const int FillSessions = 10;
     private const string SnapCount = "ZOOKEEPER_SNAPCOUNT";
 
-    /// <summary>How many times as long as otherwise a write may take while a snapshot is being written, at the 99th percentile.</summary>
+    /// <summary>The maximum factor by which a snapshot may increase the p99 write latency.</summary>
     private const double Bar = 3;
 
     public static Command Create()
@@ -60,7 +60,7 @@ internal static class SnapshotCommand
         return command;
     }
 
-    /// <summary>The row among all bars: one snapshot a run, and so many writes at a time that it comes soon.</summary>
+    /// <summary>The row for the <c>bars</c> command: one snapshot per run, with enough concurrent writes to trigger it soon.</summary>
     public static IReadOnlyList<BarRow> Rows(int runs) =>
         [Row(znodes: 1_000_000, snapCount: 200_000, sessions: 10, pipeline: 10, snapshots: 1, runs)];
 
@@ -110,7 +110,7 @@ internal static class SnapshotCommand
             session.Dispose();
     }
 
-    /// <returns>The 99th percentiles; not a number if no snapshot was taken: then nothing was measured.</returns>
+    /// <returns>The p99 latencies, or NaN if no snapshot was taken.</returns>
     private static (double During, double Without) Measure(ServerProcess server, int count, int pipeline, int wanted)
     {
         server.Driver.Prepare(count, 100);
@@ -165,7 +165,7 @@ internal static class SnapshotCommand
         $"{name}: {latency.Count:#,0} writes, p50 {latency.Percentile(0.5):#,0} µs, p99 {latency.Percentile(0.99):#,0} µs, p99.9 {latency.Percentile(0.999):#,0} µs"));
 }
 
-/// <summary>Looks for the unfinished file of a snapshot every millisecond or so.</summary>
+/// <summary>Polls for the temporary file of a snapshot every 2 ms.</summary>
 internal sealed class SnapshotSight : IDisposable
 {
     private readonly string _directory;
@@ -184,16 +184,16 @@ internal sealed class SnapshotSight : IDisposable
 
     public bool IsWriting => _isWriting;
 
-    /// <summary>Snapshots whose end was seen.</summary>
+    /// <summary>The number of snapshots that have finished.</summary>
     public int Finished => _finished;
 
-    /// <summary>Time during which one was being written.</summary>
+    /// <summary>The total time spent writing those snapshots.</summary>
     public TimeSpan Spent => TimeSpan.FromTicks(Volatile.Read(ref _spent));
 
-    /// <summary>The size of the newest.</summary>
+    /// <summary>The size of the largest snapshot file.</summary>
     public long Bytes => Directory.EnumerateFiles(_directory, "snapshot.*").Select(static path => new FileInfo(path).Length).DefaultIfEmpty().Max();
 
-    /// <summary>Waits until none is being written, and forgets those so far.</summary>
+    /// <summary>Waits until no snapshot is in progress, then resets the counters.</summary>
     public void AwaitQuiet()
     {
         Thread.Sleep(500);

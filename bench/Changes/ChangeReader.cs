@@ -9,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Bench.Changes;
 
-/// <summary>One way to follow a set of znodes.</summary>
+/// <summary>One way to watch a set of znodes.</summary>
 /// <param name="Name">The name in the table.</param>
 /// <param name="Kind">The znodes and how they change.</param>
 /// <param name="Observe">Starts the reader. It emits the number of changes that it has seen.</param>

@@ -6,14 +6,17 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>What one drive of a client gave.</summary>
-/// <param name="PerSecond">Operations.</param>
-/// <param name="P99">Of one operation, in microseconds; 0 if it was not taken.</param>
-/// <param name="Cpu">Of the client's whole process, in microseconds per operation.</param>
-/// <param name="Allocated">By all its threads, in bytes per operation; 0 if it was not taken.</param>
+/// <summary>The result of one sample of a client.</summary>
+/// <param name="PerSecond">Operations per second.</param>
+/// <param name="P99">The p99 latency in microseconds, or 0 if it was not measured.</param>
+/// <param name="Cpu">The CPU time of the whole client process, in microseconds per operation.</param>
+/// <param name="Allocated">The bytes that all its threads allocated per operation, or 0 if they were not measured.</param>
 internal readonly record struct ClientSample(double PerSecond, double P99, double Cpu, double Allocated);
 
-/// <summary>A program that takes the orders of <see cref="OurPeer"/>: one process per side, so that its CPU is the client's and nobody else's.</summary>
+/// <summary>
+/// A client process that accepts the commands of <see cref="OurPeer"/>. Each client has its own process, so that its CPU time can be
+/// measured separately.
+/// </summary>
 internal sealed class ClientProcess : IDisposable
 {
     private const string Jars = "/usr/share/java";
@@ -29,18 +32,18 @@ internal sealed class ClientProcess : IDisposable
         _process = Process.Start(info) ?? throw new InvalidOperationException($"{name} did not start.");
     }
 
-    /// <summary>Whether Debian's Curator, its ZooKeeper and a compiler are there.</summary>
+    /// <summary>Whether Debian's Curator, ZooKeeper and a Java compiler are installed.</summary>
     public static bool JavaIsInstalled => File.Exists("/usr/bin/javac") && JarNames.All(static name => File.Exists($"{Jars}/{name}.jar"));
 
     public string Name { get; }
 
-    /// <summary>Our client and recipes.</summary>
+    /// <summary>Starts the Coordination client.</summary>
     public static ClientProcess Ours() =>
         new(KnownServers.OurName,
             new ProcessStartInfo("dotnet") { ArgumentList = { typeof(ClientProcess).Assembly.Location, "client-peer" } });
 
-    /// <summary>Curator and the client of Apache ZooKeeper, compiled now.</summary>
-    /// <param name="directory">Where the classes go.</param>
+    /// <summary>Compiles and starts the Java client, which uses Curator and Apache ZooKeeper.</summary>
+    /// <param name="directory">The directory for the compiled classes.</param>
     public static ClientProcess Java(string directory)
     {
         string classPath = string.Join(':', JarNames.Select(static name => $"{Jars}/{name}.jar"));
@@ -52,11 +55,11 @@ internal sealed class ClientProcess : IDisposable
         return new("Java", new ProcessStartInfo("java") { ArgumentList = { "-cp", $"{classPath}:{directory}", "ClientPeer" } });
     }
 
-    /// <summary>Gives one order. Opening and closing of sessions is not measured.</summary>
-    /// <param name="work">lock or get.</param>
-    /// <param name="server">Whom to connect with.</param>
-    /// <param name="count">Contenders, or requests in flight.</param>
-    /// <param name="duration">For how long.</param>
+    /// <summary>Runs one workload. Opening and closing the sessions is not measured.</summary>
+    /// <param name="work"><c>lock</c>, <c>release</c> or <c>get</c>.</param>
+    /// <param name="server">The server to connect to.</param>
+    /// <param name="count">The number of contenders, or of requests in flight.</param>
+    /// <param name="duration">The duration of the sample.</param>
     public ClientSample Drive(string work, IPEndPoint server, int count, TimeSpan duration)
     {
         Tell(string.Create(CultureInfo.InvariantCulture, $"{work} {server} {count} {duration.TotalSeconds}"));

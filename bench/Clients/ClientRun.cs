@@ -4,13 +4,13 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>How the clients are measured.</summary>
+/// <summary>The settings of the <c>client</c> command.</summary>
 /// <param name="Runs">Number of runs. The median is reported.</param>
-/// <param name="Duration">Of one drive.</param>
-/// <param name="WarmUp">Per work and client, before anything is measured.</param>
+/// <param name="Duration">The duration of one sample.</param>
+/// <param name="WarmUp">The warm-up time for each workload and client.</param>
 internal sealed record ClientSettings(int Runs, TimeSpan Duration, TimeSpan WarmUp);
 
-/// <summary>Drives both clients through all works, in turn inside every run.</summary>
+/// <summary>Runs every workload on both clients in turn.</summary>
 internal sealed class ClientRun(ClientSettings settings)
 {
     private const int WarmUpDrives = 10;
@@ -48,8 +48,8 @@ internal sealed class ClientRun(ClientSettings settings)
     }
 
     /// <summary>
-    /// In several drives: both runtimes compile what they have called often, in the background. What opens and closes sessions would else
-    /// be compiled during the third and the sixth run, on one of the two cores.
+    /// Warms up in several short samples, because both runtimes optimize code only after many calls. Otherwise the code that opens and
+    /// closes sessions would be compiled during a measured run, and occupy one of the two cores.
     /// </summary>
     private void WarmUp(ClientProcess client, ClientWork work, ServerProcess server)
     {

@@ -2,11 +2,11 @@ using Coordination.Bench.Reporting;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>One figure of a work, and what is demanded of it.</summary>
-/// <param name="Figure">Its name and unit.</param>
-/// <param name="Of">Takes it out of a sample.</param>
-/// <param name="Kind">Whether more or less is better, and whether Java's figure counts.</param>
-/// <param name="Bar">The ratio or number demanded.</param>
+/// <summary>One metric of a workload, and its target.</summary>
+/// <param name="Figure">The name and unit of the metric.</param>
+/// <param name="Of">Reads the metric from a sample.</param>
+/// <param name="Kind">How the result is compared with the target, and whether the target is relative to the Java client.</param>
+/// <param name="Bar">The target, as a ratio or an absolute value.</param>
 internal sealed record ClientDemand(string Figure, Func<ClientSample, double> Of, BarKind Kind, double Bar)
 {
     public static ClientDemand Throughput(double bar) => new("cycles/s", static sample => sample.PerSecond, BarKind.AtLeastTimesApache, bar);
@@ -17,18 +17,21 @@ internal sealed record ClientDemand(string Figure, Func<ClientSample, double> Of
     public static ClientDemand P99(double bar) => new("p99 µs", static sample => sample.P99, BarKind.AtMostTimesApache, bar);
 }
 
-/// <summary>What both clients are driven through on one of the servers.</summary>
-/// <param name="Name">As the table calls it.</param>
-/// <param name="Order">lock, release (a lock given back without waiting for the server's word, which Java's client always does) or get.</param>
-/// <param name="Count">Contenders, each with a session of its own, or requests in flight on one connection.</param>
-/// <param name="OnApache">On Apache's server instead of ours.</param>
-/// <param name="Demands">The figures that count.</param>
+/// <summary>A workload that both clients run against one of the servers.</summary>
+/// <param name="Name">The name in the results.</param>
+/// <param name="Order">
+/// <c>lock</c>, <c>release</c> or <c>get</c>. With <c>release</c>, the .NET client does not wait for the server to confirm the release. The
+/// Java client always waits.
+/// </param>
+/// <param name="Count">The number of contenders, each with its own session, or of requests in flight on one connection.</param>
+/// <param name="OnApache">Whether to use Apache ZooKeeper's server instead of Coordination's.</param>
+/// <param name="Demands">The metrics and their targets.</param>
 internal sealed record ClientWork(string Name, string Order, int Count, bool OnApache, params ClientDemand[] Demands)
 {
     private const int Contenders = 10;
     private const int InFlight = 100;
 
-    /// <summary>Everything that has a bar.</summary>
+    /// <summary>All client workloads.</summary>
     public static IReadOnlyList<ClientWork> All { get; } =
     [
         new("lock, 10 contenders, Coordination server", "lock", Contenders, OnApache: false, ClientDemand.Throughput(2)),

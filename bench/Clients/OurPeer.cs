@@ -6,14 +6,14 @@ using Coordination.Recipes;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>Our side of the bars of clients, in a process of its own. It takes the same orders as <c>java/ClientPeer.java</c>.</summary>
+/// <summary>The .NET client process of the <c>client</c> benchmark. It accepts the same commands as <c>java/ClientPeer.java</c>.</summary>
 internal static class OurPeer
 {
     private const int ValueSize = 100;
     private static readonly ZnodePath LockPath = "/bench/ours";
     private static readonly ZnodePath ReadPath = "/client-get";
 
-    /// <summary>Takes orders until standard input ends.</summary>
+    /// <summary>Runs commands until standard input ends.</summary>
     public static async Task<int> RunAsync()
     {
         while (await Console.In.ReadLineAsync() is { } line)
@@ -74,7 +74,7 @@ internal static class OurPeer
             await client.CreateAsync(ReadPath, new byte[ValueSize]);
         await ReadyAsync();
 
-        // Of all threads: most of what a call costs is allocated on the session's.
+        // Count all threads, because most of a call's memory is allocated on the client's I/O thread.
         long allocated = GC.GetTotalAllocatedBytes(precise: true);
         long began = Stopwatch.GetTimestamp();
         long[] answers = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(_ => Task.Run(() => ReadAsync(client, began, duration))));

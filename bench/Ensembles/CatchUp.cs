@@ -4,24 +4,24 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>How a follower comes to lag.</summary>
+/// <summary>What a lagging follower is missing.</summary>
 internal enum LagKind
 {
-    /// <summary>The others have written while it was away: it gets what it missed from the log.</summary>
+    /// <summary>The follower missed writes while it was down, and receives them from the log.</summary>
     Entries,
 
-    /// <summary>It has lost its data: it gets a snapshot.</summary>
+    /// <summary>The follower has lost its data, and receives a snapshot.</summary>
     Everything,
 }
 
-/// <summary>One follower that came back.</summary>
-/// <param name="UntilServing">From the start of its program until it granted a session.</param>
-/// <param name="Before">Writes at the leader while it was away.</param>
-/// <param name="During">Writes at the leader until it served.</param>
-/// <param name="SentAs">How the leader brought it up to date, by its own word; empty if it does not say.</param>
+/// <summary>The result of one follower's catch-up.</summary>
+/// <param name="UntilServing">The time from the start of its process until it granted a session.</param>
+/// <param name="Before">The write latency at the leader while the follower was down.</param>
+/// <param name="During">The write latency at the leader during the catch-up.</param>
+/// <param name="SentAs">The type of synchronization that the leader logged, or empty if it logged none.</param>
 internal sealed record CatchUpOutcome(TimeSpan UntilServing, LatencyHistogram Before, LatencyHistogram During, string SentAs);
 
-/// <summary>A follower comes back and has much to catch up with, while a client of the leader writes one write after the other.</summary>
+/// <summary>Restarts a follower that is far behind, while a client of the leader writes sequentially.</summary>
 internal static class CatchUp
 {
     private const string SyncedWord = "LearnerSynced";
@@ -29,10 +29,10 @@ internal static class CatchUp
     private const int ValueSize = 10;
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(100);
 
-    /// <param name="ensemble">All of it serves, before and after.</param>
+    /// <param name="ensemble">The ensemble. All its servers are serving before and after the call.</param>
     /// <param name="kind">What the follower lacks.</param>
-    /// <param name="transactions">How many are written while it is away, if it lacks some.</param>
-    /// <param name="usual">How long writes are measured before it comes back.</param>
+    /// <param name="transactions">The number of writes while the follower is down, for <see cref="LagKind.Entries"/>.</param>
+    /// <param name="usual">How long the baseline is measured before the follower restarts.</param>
     public static CatchUpOutcome Measure(EnsembleProcesses ensemble, LagKind kind, int transactions, TimeSpan usual)
     {
         ServerProcess leader = ensemble.Leader();
@@ -73,7 +73,7 @@ internal static class CatchUp
         _ = new LoadDriver(target).DriveCount(new Cell(Workload.Set, Writers, 100, ValueSize), transactions);
     }
 
-    /// <summary>Ours says "LearnerSynced (server 2): Diff from 0x100000001".</summary>
+    /// <summary>Parses a Coordination log line such as "LearnerSynced (server 2): Diff from 0x100000001".</summary>
     private static string SentAs(ServerProcess leader)
     {
         string? last = leader.Output().LastOrDefault(static line => line.Contains(SyncedWord, StringComparison.Ordinal));

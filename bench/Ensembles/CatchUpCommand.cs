@@ -8,17 +8,17 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// `catchup`: a follower that lags by a million transactions, or by a million znodes, comes back while the leader serves writes; the exit code says
-/// whether our leader's clients notice little enough of it.
+/// <c>catchup</c>: measures write latency while a follower catches up on a million transactions or znodes. The exit code is 1 if a target
+/// is missed.
 /// </summary>
 internal static class CatchUpCommand
 {
     private const int NotMet = 1;
 
-    /// <summary>How many times as long as otherwise a write may take meanwhile, at the 99th percentile: as during a server's own snapshots.</summary>
+    /// <summary>The maximum factor by which a catch-up may increase the p99 write latency. Snapshots have the same target.</summary>
     private const double Bar = 3;
 
-    // Entries are sent in place of a snapshot if they are less than this part of it; a third is the default, of both servers.
+    // The leader sends log entries instead of a snapshot if they are smaller than this share of it. Both servers default to a third.
     private const string Setting = "snapshotSizeFactor=1";
 
     private static readonly (LagKind Kind, string Name)[] Works =
@@ -81,7 +81,7 @@ internal static class CatchUpCommand
         return command;
     }
 
-    /// <returns>How many bars are not met; Apache's ensemble has none.</returns>
+    /// <returns>The number of missed targets. Apache's ensemble has no targets.</returns>
     private static int Measure(EnsembleProcesses ensemble, Table table, int znodes, int transactions, int runs, TimeSpan usual)
     {
         int above = 0;

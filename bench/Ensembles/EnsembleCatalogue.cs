@@ -4,17 +4,17 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>What an ensemble is driven through by the generator, with sessions on all servers, and the bars.</summary>
-/// <param name="Name">As the table calls it.</param>
-/// <param name="Drive">Drives an ensemble for about so long.</param>
-/// <param name="Demands">The figures that count.</param>
+/// <summary>An ensemble workload and its targets. Its sessions are spread over all servers.</summary>
+/// <param name="Name">The name in the results.</param>
+/// <param name="Drive">Runs the workload on an ensemble for about the given time.</param>
+/// <param name="Demands">The metrics and their targets.</param>
 internal sealed record EnsembleWork(string Name, Func<EnsembleProcesses, TimeSpan, Sample> Drive, params BarDemand[] Demands)
 {
-    /// <summary>Whether the work is one write at a time, so that the floor says something about it.</summary>
+    /// <summary>Whether the workload sends one write at a time, so that <see cref="Floor"/> is a lower bound for its latency.</summary>
     public bool IsSingle { get; init; }
 }
 
-/// <summary>The works in the order of the table. Values of 100 B.</summary>
+/// <summary>The ensemble workloads, in table order. Values are 100 B.</summary>
 internal static class EnsembleCatalogue
 {
     private const int ValueSize = 100;

@@ -7,8 +7,8 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// Drives three of our servers and three of Apache's through all works, in turn inside every run, and holds the medians against the bars.
-/// Both ensembles live during the whole measurement; the one that is not driven is idle.
+/// Runs every workload on a Coordination ensemble and an Apache ensemble in turn, and compares the medians with the targets. Both ensembles
+/// stay up during these workloads, and each is idle while the other is measured.
 /// </summary>
 internal sealed class EnsembleRun(EnsembleSettings settings)
 {
@@ -24,7 +24,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     private readonly Trials _syncs = new();
     private readonly Trials _roundTrips = new();
 
-    /// <summary>Median of a sync and of a round trip in this run, in microseconds.</summary>
+    /// <summary>The median times of an fsync and of a round trip in this run, in microseconds.</summary>
     public (double Sync, double RoundTrip) Floor => (_syncs.Median, _roundTrips.Median);
 
     public IReadOnlyList<BarRow> Measure()
@@ -101,7 +101,9 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         }
     }
 
-    /// <summary>Both from a fresh start, and with as many requests: a drive of so long would give the faster one more to keep.</summary>
+    /// <summary>
+    /// Uses fresh ensembles and a fixed number of requests, because a fixed duration would give the faster one more data to store.
+    /// </summary>
     private void Memory()
     {
         foreach (Func<EnsembleProcesses> launch in Launches())
@@ -149,7 +151,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
             ? [static () => KnownServers.OurEnsemble(), static () => KnownServers.ApacheEnsemble()]
             : [static () => KnownServers.OurEnsemble()];
 
-    // Every second run goes the other way round, so that no ensemble always follows the same one.
+    // The order alternates between runs, so that no ensemble always follows the same one.
     private static void Each(int run, List<EnsembleProcesses> ensembles, Action<EnsembleProcesses> action)
     {
         foreach (EnsembleProcesses ensemble in run % 2 == 0 ? ensembles.AsEnumerable().Reverse() : ensembles)

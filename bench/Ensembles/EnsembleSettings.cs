@@ -1,30 +1,30 @@
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>How the bars of an ensemble are measured.</summary>
+/// <summary>The settings of the <c>ensemble</c> command.</summary>
 internal sealed record EnsembleSettings
 {
-    /// <summary>Paired runs of every work; the median counts.</summary>
+    /// <summary>The number of paired runs of each workload. The median is reported.</summary>
     public required int Runs { get; init; }
 
-    /// <summary>Of one drive.</summary>
+    /// <summary>The duration of one sample.</summary>
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>Per kind of work and ensemble, before anything is measured.</summary>
+    /// <summary>The warm-up time for each workload and ensemble.</summary>
     public required TimeSpan WarmUp { get; init; }
 
-    /// <summary>How often a leader is killed.</summary>
+    /// <summary>How many times the leader is killed.</summary>
     public required int Kills { get; init; }
 
-    /// <summary>How often a leader is stopped.</summary>
+    /// <summary>How many times the leader is paused with SIGSTOP.</summary>
     public required int Stops { get; init; }
 
-    /// <summary>How often all servers are restarted, one after the other.</summary>
+    /// <summary>The number of rolling restarts.</summary>
     public required int Restarts { get; init; }
 
     /// <summary>Znodes created before resident memory is read.</summary>
     public required int Znodes { get; init; }
 
-    /// <summary>Names, or parts of names, of what is measured; none for all.</summary>
+    /// <summary>Names, or parts of names, of the workloads to measure. Empty for all.</summary>
     public required IReadOnlyList<string> Only { get; init; }
 
     /// <summary>Whether Apache's ensemble is left out.</summary>

@@ -8,15 +8,15 @@ using Microsoft.Win32.SafeHandles;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// What a single write costs whoever answers it: one sync of a log on this disk, and two round trips over loopback, that of the client and
-/// that of the leader with its followers. A client of a follower pays a third.
+/// Measures the lower bound for a single write on any server: one fsync on this disk and two loopback round trips, from the client to the
+/// leader and from the leader to its followers. A client of a follower needs a third round trip.
 /// </summary>
 internal static class Floor
 {
     private const int Times = 300;
     private const int EntrySize = 200;
 
-    /// <summary>Median time of a small write and its sync, in microseconds.</summary>
+    /// <summary>The median time of a small write and its fsync, in microseconds.</summary>
     public static double Sync()
     {
         string path = Path.GetTempFileName();

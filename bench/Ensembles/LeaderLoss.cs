@@ -6,19 +6,21 @@ namespace Coordination.Bench.Ensembles;
 /// <summary>How a leader is lost.</summary>
 internal enum LossKind
 {
-    /// <summary>Its process ends; its system closes its connections.</summary>
+    /// <summary>The process is killed, and the operating system closes its connections.</summary>
     Killed,
 
-    /// <summary>Its process stands still; its connections stay open, and only silence tells.</summary>
+    /// <summary>The process is paused. Its connections stay open, so only a timeout detects the loss.</summary>
     Stopped,
 }
 
-/// <summary>From the loss of the leader until a write that was sent after it is answered, by clients of the other two servers.</summary>
+/// <summary>
+/// Measures the time from the loss of the leader until a client of another server completes a write that it sent afterward.
+/// </summary>
 internal static class LeaderLoss
 {
     private static readonly TimeSpan Before = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Loses the leader once, measures, and has it back before it returns.</summary>
+    /// <summary>Kills or pauses the leader once, measures the failover, and brings the server back before it returns.</summary>
     public static TimeSpan Measure(EnsembleProcesses ensemble, LossKind kind)
     {
         ServerProcess leader = ensemble.Leader();
@@ -31,7 +33,7 @@ internal static class LeaderLoss
             _ = record.FirstAfter(Stopwatch.GetTimestamp());
             Thread.Sleep(Before);
 
-            // What is sent before the signal has reached the leader may still be its own doing.
+            // The old leader may still commit a write that is sent before the signal arrives, so only later writes count.
             long moment = Stopwatch.GetTimestamp();
             if (kind == LossKind.Killed)
                 leader.Kill();
@@ -53,7 +55,7 @@ internal static class LeaderLoss
     }
 }
 
-/// <summary>From the start of three programs on empty directories until a write is answered by any of them.</summary>
+/// <summary>Measures the time from starting three servers on empty directories until one of them completes a write.</summary>
 internal static class EnsembleStart
 {
     public static (string Name, TimeSpan Time) Measure(Func<EnsembleProcesses> launch)

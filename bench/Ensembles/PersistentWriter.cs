@@ -8,8 +8,8 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// A client of one server that writes all the time, one write after the other, and comes back with its session as soon as it is let:
-/// pauses between attempts are so short that what is measured is the ensemble and not a client's patience.
+/// A client that writes sequentially to one server, and resumes its session as soon as the server allows it. Its retry delays are very
+/// short, so that the result reflects the ensemble and not the client's backoff.
 /// </summary>
 internal sealed class PersistentWriter : IDisposable
 {
@@ -62,14 +62,14 @@ internal sealed class PersistentWriter : IDisposable
             }
             catch (Exception error) when (error is SocketException or IOException or ObjectDisposedException)
             {
-                // Not yet, or not any more.
+                // The server is unavailable, or the writer was disposed.
             }
 
             Thread.Sleep(PauseAfterFailure);
         }
     }
 
-    // A server that is about to give up may take a connection and forget the request: it is asked again before long.
+    // A server that is about to stop serving may accept a connection and never respond, so the timeout starts short.
     private Socket Connect()
     {
         var socket = new Socket(_server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = _patience };
@@ -115,14 +115,14 @@ internal sealed class PersistentWriter : IDisposable
     }
 }
 
-/// <summary>When writes succeeded.</summary>
+/// <summary>Records when the first write after a given moment succeeds.</summary>
 internal sealed class WriteRecord
 {
     private readonly object _lock = new();
     private long _from = long.MaxValue;
     private long _answeredAt;
 
-    /// <summary>A write was answered.</summary>
+    /// <summary>Reports a successful write.</summary>
     public void Succeeded(long sentAt)
     {
         lock (_lock)
@@ -135,8 +135,8 @@ internal sealed class WriteRecord
     }
 
     /// <summary>Waits for the first success of a write that was sent after a moment.</summary>
-    /// <param name="moment">A timestamp.</param>
-    /// <returns>How long after the moment it was answered.</returns>
+    /// <param name="moment">A <see cref="Stopwatch"/> timestamp.</param>
+    /// <returns>The time from that moment until the response.</returns>
     public TimeSpan FirstAfter(long moment)
     {
         lock (_lock)

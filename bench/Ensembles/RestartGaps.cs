@@ -6,12 +6,12 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// Clients of a whole ensemble, each writing one write after the other, while its servers are stopped in order and started again: how long did
-/// one of them wait from one success to the next?
+/// Measures the longest gap between two successful writes of a client during a graceful rolling restart. Each client writes sequentially
+/// and can connect to any server.
 /// </summary>
 internal sealed class RestartGaps : IDisposable
 {
-    // So many that every server has some.
+    // Enough clients that every server is likely to have some.
     private const int Clients = 9;
     private static readonly TimeSpan Before = TimeSpan.FromMilliseconds(300);
 
@@ -41,7 +41,7 @@ internal sealed class RestartGaps : IDisposable
             server.Restart();
             ensemble.AwaitFollower(server);
 
-            // The gap ends with its last client's next success.
+            // The gap ends only when the last client has written again.
             Thread.Sleep(Before);
             longest.Add(gaps.Take());
         }

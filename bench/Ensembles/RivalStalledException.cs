@@ -1,7 +1,7 @@
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// The other ensemble has left requests unanswered, as Apache's servers now and then do. Nothing can be compared then; ours doing so is a
-/// failure.
+/// The Apache ensemble has stopped responding, which happens occasionally and invalidates the comparison. A stall of the Coordination
+/// ensemble is a failure instead.
 /// </summary>
 internal sealed class RivalStalledException(string message, Exception inner) : Exception(message, inner);

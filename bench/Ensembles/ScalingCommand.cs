@@ -8,7 +8,7 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// `scaling`: the same sessions on one, two and all three servers of an ensemble, each of which has the same small share of a core.
+/// <c>scaling</c>: spreads the same sessions over one, two and three servers of an ensemble. Each server has the same small CPU quota.
 /// </summary>
 internal static class ScalingCommand
 {
@@ -61,7 +61,7 @@ internal static class ScalingCommand
             if (KnownServers.ApacheIsInstalled)
                 ensembles.Add(KnownServers.ApacheEnsemble().AwaitAll());
 
-            // Compilers get what they need; the quota is for what they leave.
+            // Warm up before setting the quota, so that JIT compilation does not count against it.
             foreach (EnsembleProcesses ensemble in ensembles)
             {
                 foreach ((_, Workload workload) in Works)
@@ -103,7 +103,7 @@ internal static class ScalingCommand
         }
     }
 
-    // As many sessions on each server, whether there are one, two or three.
+    // Twelve sessions divide evenly among one, two or three servers.
     private static Cell CellOf(Workload workload) => new(workload, 12, 10, 100);
 
     private static Table TableOf(string[] ensembles, Dictionary<(string Ensemble, string Work, int Servers), Samples> samples)

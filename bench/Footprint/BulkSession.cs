@@ -6,7 +6,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Footprint;
 
-/// <summary>One session that sends many requests in batches and waits for every reply; for filling a server, not for timing it.</summary>
+/// <summary>A session that sends requests in batches and waits for every reply. It fills a server and is not timed.</summary>
 internal sealed class BulkSession : IDisposable
 {
     private const int Batch = 500;

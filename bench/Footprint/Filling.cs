@@ -3,13 +3,13 @@ using System.Net;
 
 namespace Coordination.Bench.Footprint;
 
-/// <summary>What fills a server: many znodes, many watches.</summary>
+/// <summary>Fills a server with znodes or watches.</summary>
 internal static class Filling
 {
     private const int Creators = 4;
     private static readonly byte[] Value = [.. Enumerable.Range(0, 100).Select(static i => (byte)('a' + (i % 26)))];
 
-    /// <summary>Children of one parent: /bench/0000000000 and on.</summary>
+    /// <summary>Creates children of one parent, starting with /bench/0000000000.</summary>
     public static void OneParent(IPEndPoint server, int count)
     {
         Prepare(server, "/bench");
@@ -20,7 +20,7 @@ internal static class Filling
         });
     }
 
-    /// <summary>As many parents as each of them has children.</summary>
+    /// <summary>Creates a two-level tree with about as many parents as each parent has children.</summary>
     public static void ManyParents(IPEndPoint server, int count)
     {
         int parents = (int)Math.Sqrt(count);
@@ -41,7 +41,7 @@ internal static class Filling
 
     public static string Absent(int number) => string.Create(CultureInfo.InvariantCulture, $"/nobody/{number:0000000000}");
 
-    /// <summary>Watches from every session, each on its own path or all on the same.</summary>
+    /// <summary>Sets watches from every session. <paramref name="path"/> maps the indexes of a session and a watch to a path.</summary>
     public static void Watch(IReadOnlyList<BulkSession> sessions, int each, Func<int, int, string> path)
     {
         for (int i = 0; i < sessions.Count; i++)

@@ -41,10 +41,10 @@ internal static class FootprintCommands
         return command;
     }
 
-    /// <summary>The rows about memory.</summary>
+    /// <summary>Measures the memory rows.</summary>
     public static IReadOnlyList<BarRow> MemoryRows(FootprintSize size, int runs) => new MemoryRun(size, runs).Measure();
 
-    /// <summary>The rows about starts.</summary>
+    /// <summary>Measures the startup rows.</summary>
     public static IReadOnlyList<BarRow> StartRows(FootprintSize size, int runs) => new StartRun(size.Znodes, runs).Measure();
 
     private static int Report(string section, Func<IReadOnlyList<BarRow>> measure, bool writesPage, string[] typed)

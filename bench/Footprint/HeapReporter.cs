@@ -5,12 +5,12 @@ using System.Text;
 namespace Coordination.Bench.Footprint;
 
 /// <summary>
-/// Runs inside a measured server of ours, started by the runtime's startup hook: whoever connects to its socket gets the size of the
-/// managed heap after a full collection. The server itself needs no such door.
+/// Runs inside a measured Coordination server as a startup hook, so that the server needs no such endpoint of its own. A client that
+/// connects to its socket receives the size of the managed heap after a full collection.
 /// </summary>
 internal static class HeapReporter
 {
-    /// <summary>Names the socket.</summary>
+    /// <summary>The environment variable that contains the socket's path.</summary>
     public const string Variable = "COORDINATION_BENCH_HEAP";
 
     public static void Start()
@@ -24,8 +24,8 @@ internal static class HeapReporter
         new Thread(() => Serve(listener)) { IsBackground = true, Name = "heap reporter" }.Start();
     }
 
-    /// <summary>Asks the reporter of a server.</summary>
-    /// <returns>Bytes in living objects, and bytes that the collector has from the system.</returns>
+    /// <summary>Queries the reporter of a server.</summary>
+    /// <returns>The bytes in live objects, and the bytes that the garbage collector has committed.</returns>
     public static (long Live, long Committed) Ask(string path)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -5,7 +5,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Footprint;
 
-/// <summary>A server whose memory is measured: what is resident, and what is alive after a forced full collection.</summary>
+/// <summary>A server whose memory is measured: its resident set, and its live bytes after a forced full collection.</summary>
 internal sealed class MeasuredServer : IDisposable
 {
     private readonly string? _heapSocket;
@@ -23,7 +23,7 @@ internal sealed class MeasuredServer : IDisposable
     /// <summary>Resident set of the process.</summary>
     public long Resident => ProcessUsage.Of(Process.Id).ResidentBytes;
 
-    /// <summary>Starts one of ours. Where only the resident set counts, nothing is added to its process.</summary>
+    /// <summary>Starts a Coordination server. The startup hook is added only if live bytes are measured.</summary>
     public static MeasuredServer Ours(bool withLive)
     {
         if (!withLive)
@@ -42,8 +42,8 @@ internal sealed class MeasuredServer : IDisposable
     public static MeasuredServer Apache() => new(KnownServers.Apache(), null, isJava: true);
 
     /// <summary>
-    /// Living bytes: the heap after a forced full collection; for ours also what else of the process's own memory is not the
-    /// collector's. 0 where nobody can tell.
+    /// Returns the size of the heap after a forced full collection, or 0 if it cannot be measured. For Coordination, this includes the
+    /// anonymous memory outside the managed heap.
     /// </summary>
     public long Live()
     {
@@ -72,7 +72,7 @@ internal sealed class MeasuredServer : IDisposable
         return 0;
     }
 
-    /// <summary>The class histogram collects fully before it counts; its last line is the sum.</summary>
+    /// <summary>The class histogram runs a full collection before it counts. Its last line is the total.</summary>
     private long JavaHeap()
     {
         var info = new ProcessStartInfo("jcmd")

@@ -2,7 +2,7 @@ using Coordination.Bench.Reporting;
 
 namespace Coordination.Bench.Footprint;
 
-/// <summary>How much is filled in.</summary>
+/// <summary>How much data the memory benchmark creates.</summary>
 /// <param name="Znodes">Znodes of 100 B.</param>
 /// <param name="Watches">Watches of all sessions together.</param>
 /// <param name="Connections">Idle sessions.</param>
@@ -16,8 +16,8 @@ internal sealed record FootprintSize(int Znodes, int Watches, int Connections)
 }
 
 /// <summary>
-/// The memory of both servers, side by side, each from a fresh start for every figure of every run; medians. What is resident is that of
-/// the program as one installs it. What is alive only a runtime can tell that takes a startup hook, so it comes from a server as it was built.
+/// Compares the memory of both servers, with a fresh server for each workload and run. The resident set comes from the Native AOT build.
+/// Live bytes need a startup hook, so they come from the JIT build.
 /// </summary>
 internal sealed class MemoryRun(FootprintSize size, int runs)
 {
@@ -88,7 +88,7 @@ internal sealed class MemoryRun(FootprintSize size, int runs)
             Bar = demand.Bar,
         });
 
-        // One of Apache's tells both at once.
+        // One Apache server provides both the resident set and the live bytes, so isLive is null for it.
         void Add(Trials[] trials, MeasuredServer server, bool? isLive)
         {
             double[] figures = measure(server);

@@ -3,7 +3,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Footprint;
 
-/// <summary>From the start of the program until it grants a session: on an empty directory, and on a million znodes.</summary>
+/// <summary>Measures the time from starting a server until it grants a session, on an empty directory and on a large tree.</summary>
 internal sealed class StartRun(int znodes, int runs)
 {
     public IReadOnlyList<BarRow> Measure()

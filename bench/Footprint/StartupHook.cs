@@ -1,6 +1,6 @@
 using Coordination.Bench.Footprint;
 
-/// <summary>What the runtime calls in a process whose environment names this assembly in DOTNET_STARTUP_HOOKS.</summary>
+/// <summary>The runtime calls this in a process whose DOTNET_STARTUP_HOOKS variable names this assembly.</summary>
 internal static class StartupHook
 {
     public static void Initialize() => HeapReporter.Start();

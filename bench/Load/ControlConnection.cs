@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>A plain blocking session for preparing and checking; never measured.</summary>
+/// <summary>A blocking session for setup and checks. Its requests are not measured.</summary>
 internal sealed class ControlConnection : IDisposable
 {
     private readonly Socket _socket;
@@ -13,8 +13,8 @@ internal sealed class ControlConnection : IDisposable
 
     private ControlConnection(Socket socket) => _socket = socket;
 
-    /// <param name="server">Where it listens.</param>
-    /// <param name="patience">How long it may take to grant the session, in milliseconds.</param>
+    /// <param name="server">The server's address.</param>
+    /// <param name="patience">The timeout for the handshake, in milliseconds.</param>
     public static ControlConnection Open(IPEndPoint server, int patience = 10_000)
     {
         var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -32,7 +32,7 @@ internal sealed class ControlConnection : IDisposable
         }
     }
 
-    /// <summary>Opens a session and demands that the server grants one.</summary>
+    /// <summary>Opens a session, and throws if the server refuses.</summary>
     public static void Handshake(Socket socket, int timeoutMilliseconds, int patience = 10_000)
     {
         socket.ReceiveTimeout = patience;
@@ -43,7 +43,7 @@ internal sealed class ControlConnection : IDisposable
             throw new IOException("The server refused a session.");
     }
 
-    /// <summary>Creates a znode, or sets its data if it is there.</summary>
+    /// <summary>Creates a znode, or sets its data if it exists.</summary>
     public void Put(string path, byte[] data)
     {
         ErrorCode created = Call(OpCode.Create, new CreateRequest(path, data, [.. Acl.Open], CreateMode.Persistent));
@@ -55,7 +55,7 @@ internal sealed class ControlConnection : IDisposable
 
     public void Delete(string path) => _ = Call(OpCode.Delete, new DeleteRequest(path, -1));
 
-    /// <summary>Returns when the server shows everything that was written before.</summary>
+    /// <summary>Waits until the server has applied all earlier writes.</summary>
     public void Sync() => _ = Call(OpCode.Sync, new SyncRequest("/"));
 
     public void Dispose()

@@ -23,7 +23,7 @@ internal sealed class LatencyHistogram
             MaxNanoseconds = nanoseconds;
     }
 
-    /// <summary>The duration below or at which this share of the samples lies, in microseconds.</summary>
+    /// <summary>Returns a percentile of the durations, in microseconds.</summary>
     /// <param name="share">Between 0 and 1.</param>
     public double Percentile(double share)
     {

@@ -5,8 +5,8 @@ using Coordination.Bench.Native;
 namespace Coordination.Bench.Load;
 
 /// <summary>
-/// Drives one server through one cell: one thread, one epoll, raw sockets. On a machine with two cores the generator has to leave the
-/// other one to the server, so it may not have more threads than this.
+/// Generates the load of one cell with one thread, one epoll instance and raw sockets. It must not use more threads, because a machine with
+/// two cores has to leave the other core to the server.
 /// </summary>
 internal sealed class LoadDriver(LoadTarget target)
 {
@@ -15,7 +15,7 @@ internal sealed class LoadDriver(LoadTarget target)
     {
     }
 
-    /// <summary>The znodes that get, set and mixed work on.</summary>
+    /// <summary>Creates the znodes that the get, set and mixed workloads use.</summary>
     public void Prepare(int sessions, int valueSize)
     {
         using ControlConnection control = ControlConnection.Open(target.Of(0));
@@ -26,7 +26,7 @@ internal sealed class LoadDriver(LoadTarget target)
         target.Settle();
     }
 
-    /// <summary>Gives the znode that is listed so many children.</summary>
+    /// <summary>Creates the children that the list workload reads.</summary>
     public void PrepareList(int children)
     {
         using ControlConnection control = ControlConnection.Open(target.Of(0));
@@ -82,7 +82,7 @@ internal sealed class LoadDriver(LoadTarget target)
         }
     }
 
-    /// <summary>Drives so many requests, however long it takes, and looks at memory before anything is cleared away.</summary>
+    /// <summary>Sends a fixed number of requests, and reads the resident set before it deletes the created znodes.</summary>
     public Sample DriveCount(Cell cell, int requests)
     {
         LoadSession[] sessions = Open(cell);
@@ -111,7 +111,9 @@ internal sealed class LoadDriver(LoadTarget target)
         }
     }
 
-    /// <summary>A single session costs what its server's place in the ensemble makes it cost: every server has it for as long.</summary>
+    /// <summary>
+    /// A single session's latency depends on whether its server is the leader, so each server gets an equal share of the time.
+    /// </summary>
     private static void OneAfterTheOther(LoadSession[] sessions, Cell cell, TimeSpan duration, LatencyHistogram latency)
     {
         foreach (LoadSession session in sessions)
@@ -137,7 +139,7 @@ internal sealed class LoadDriver(LoadTarget target)
         }
     }
 
-    /// <summary>Sends until the time is over or each session has sent as many as it may, and waits for what is on its way.</summary>
+    /// <summary>Sends requests until the time is over or each session has reached its limit, then waits for those in flight.</summary>
     public static LatencyHistogram Run(LoadSession[] sessions, Cell cell, TimeSpan duration, long limitPerSession)
     {
         var latency = new LatencyHistogram();
@@ -145,7 +147,7 @@ internal sealed class LoadDriver(LoadTarget target)
         return latency;
     }
 
-    /// <summary>As before; <paramref name="latency"/> takes the times, beside those of earlier runs.</summary>
+    /// <summary>Like the other overload, but adds the latencies to an existing histogram.</summary>
     public static void Run(LoadSession[] sessions, Cell cell, TimeSpan duration, long limitPerSession, LatencyHistogram latency)
     {
         long deadline = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);

@@ -9,8 +9,8 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Load;
 
 /// <summary>
-/// One session on one non-blocking socket: keeps a fixed number of requests in flight and times each from its send to its reply.
-/// Replies come in request order, so a ring of start times is all the bookkeeping.
+/// One session on a non-blocking socket. It keeps a fixed number of requests in flight and times each one. Replies arrive in request order,
+/// so a ring buffer of start times is enough.
 /// </summary>
 internal sealed unsafe class LoadSession : IDisposable
 {
@@ -52,7 +52,7 @@ internal sealed unsafe class LoadSession : IDisposable
         return new LoadSession(socket, frames, pipeline);
     }
 
-    /// <summary>Puts up to <paramref name="count"/> new requests behind the ones in flight and sends.</summary>
+    /// <summary>Sends <paramref name="count"/> more requests.</summary>
     public void Request(Workload workload, int count)
     {
         long now = Stopwatch.GetTimestamp();
@@ -66,7 +66,7 @@ internal sealed unsafe class LoadSession : IDisposable
         Flush();
     }
 
-    /// <summary>Reads what has arrived; the number of requests it answered.</summary>
+    /// <summary>Reads the available replies and returns their number.</summary>
     public int Receive(LatencyHistogram latency)
     {
         nint count;
@@ -162,7 +162,7 @@ internal sealed unsafe class LoadSession : IDisposable
             }
         }
 
-        // What the kernel did not take goes with the next reply: requests are in flight, so one will come.
+        // Bytes that the kernel did not accept are sent after the next reply. Requests are in flight, so a reply will arrive.
         _sendBuffer.AsSpan(sent, _sendLength - sent).CopyTo(_sendBuffer);
         _sendLength -= sent;
     }

@@ -4,9 +4,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>What a load is driven against: one server, or several that are one ensemble and over which sessions are spread.</summary>
-/// <param name="endPoints">Where sessions are opened, in turn.</param>
-/// <param name="processes">Whose CPU and memory count, together.</param>
+/// <summary>The target of a load: one server, or the servers of an ensemble, over which the sessions are spread.</summary>
+/// <param name="endPoints">The addresses that receive sessions, in round-robin order.</param>
+/// <param name="processes">The processes whose CPU time and memory are added up.</param>
 internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyList<int> processes)
 {
     public LoadTarget(IPEndPoint endPoint, int process)
@@ -23,7 +23,7 @@ internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyL
     /// <summary>The server of a session.</summary>
     public IPEndPoint Of(int session) => endPoints[session % endPoints.Count];
 
-    /// <summary>What all processes have used so far.</summary>
+    /// <summary>Returns the combined resource usage of all processes.</summary>
     public ProcessUsage Usage()
     {
         ProcessUsage sum = default;
@@ -32,7 +32,7 @@ internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyL
         return sum;
     }
 
-    /// <summary>Returns when every server shows what was written through any of them.</summary>
+    /// <summary>Waits until every server has applied all earlier writes.</summary>
     public void Settle()
     {
         if (endPoints.Count == 1)

@@ -6,7 +6,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>One contender of a <see cref="LockContest"/>: always has exactly one request, or one watch, to wait for.</summary>
+/// <summary>One contender of a <see cref="LockContest"/>. It always waits for exactly one reply or watch event.</summary>
 internal sealed class LockContender(WireSession session, string parent) : IDisposable
 {
     private readonly byte[] _create = RequestFrames.Frame(
@@ -38,10 +38,10 @@ internal sealed class LockContender(WireSession session, string parent) : IDispo
         Ask(Step.Creating, _create);
     }
 
-    /// <summary>Reads what has come and does what follows.</summary>
-    /// <param name="latency">Takes the time from joining to holding.</param>
+    /// <summary>Reads the available frames and takes the next step.</summary>
+    /// <param name="latency">Receives the time from joining the queue to acquiring the lock.</param>
     /// <param name="mayContinue">Whether to join again after a release.</param>
-    /// <returns>Whether this contender is through.</returns>
+    /// <returns>Whether this contender has finished.</returns>
     public bool React(LatencyHistogram latency, bool mayContinue)
     {
         session.Receive();
@@ -94,7 +94,7 @@ internal sealed class LockContender(WireSession session, string parent) : IDispo
         }
     }
 
-    /// <summary>Holds the lock if nobody stands before, and gives it back at once; otherwise watches the one before.</summary>
+    /// <summary>If this contender is first in the queue, releases the lock immediately. Otherwise, watches its predecessor.</summary>
     private void Judge(ref JuteReader reader, LatencyHistogram latency)
     {
         ReadOnlySpan<char> own = _name.AsSpan(parent.Length + 1);

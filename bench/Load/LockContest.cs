@@ -5,8 +5,8 @@ using Coordination.Bench.Native;
 namespace Coordination.Bench.Load;
 
 /// <summary>
-/// Contenders for one lock by the usual recipe: an ephemeral sequential znode, the list of children, a watch on the one before, the list
-/// again when it has gone, and a delete to release. What is counted is acquisitions.
+/// Counts the acquisitions of one lock with the standard recipe: create an ephemeral sequential znode, list the children, watch the
+/// predecessor, list again when it is gone, and delete the znode to release.
 /// </summary>
 internal sealed class LockContest(LoadTarget target)
 {

@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Load;
 
 /// <summary>
-/// Ready-made request frames of one session. Sending one is a copy and a patched xid (and, for creates and deletes, ten digits of the
-/// path), so that the generator costs next to nothing beside the system calls.
+/// The prebuilt request frames of one session. Sending one only copies it and patches the xid and, for creates and deletes, ten digits of
+/// the path. The load generator therefore costs little more than its system calls.
 /// </summary>
 internal sealed class RequestFrames
 {
@@ -76,7 +76,7 @@ internal sealed class RequestFrames
 
     public static byte[] Handshake(int timeoutMilliseconds) => Handshake(timeoutMilliseconds, 0, new byte[16]);
 
-    /// <summary>Asks for a session: a new one, or one to be gone on with.</summary>
+    /// <summary>Builds a handshake that creates or resumes a session.</summary>
     public static byte[] Handshake(int timeoutMilliseconds, long session, byte[] password)
     {
         using var buffer = new FrameBuffer();

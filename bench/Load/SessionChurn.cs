@@ -5,7 +5,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>Opens and closes sessions as fast as the server lets it: connect, handshake, closeSession, wait for the reply, again.</summary>
+/// <summary>
+/// Opens and closes sessions as fast as the server allows. Each cycle connects, completes the handshake, sends closeSession and waits for
+/// the reply.
+/// </summary>
 internal sealed class SessionChurn(LoadTarget target)
 {
     private const int LeastGrant = 40;
@@ -19,7 +22,7 @@ internal sealed class SessionChurn(LoadTarget target)
     }
 
     /// <param name="concurrency">Sessions being opened or closed at any moment.</param>
-    /// <param name="duration">How long new ones are begun.</param>
+    /// <param name="duration">How long to keep opening new sessions.</param>
     public Sample Drive(int concurrency, TimeSpan duration)
     {
         var latency = new LatencyHistogram();

@@ -6,7 +6,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>Many sessions watch one znode; one more sets its data. How long it takes until the last of them has been told.</summary>
+/// <summary>Measures the time from setting a znode's data until the last of many watching sessions receives the event.</summary>
 internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDisposable
 {
     private const string Path = "/bench/watched";
@@ -18,8 +18,8 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
     private readonly List<WireSession> _watchers = [];
     private readonly Epoll _epoll = new();
 
-    /// <param name="watchers">Sessions that watch.</param>
-    /// <param name="rounds">Changes, each seen by all of them.</param>
+    /// <param name="watchers">The number of watching sessions.</param>
+    /// <param name="rounds">The number of changes. Every watcher sees each one.</param>
     public Sample Drive(int watchers, int rounds)
     {
         using (ControlConnection control = ControlConnection.Open(server))
@@ -46,8 +46,8 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
                 watcher.Send(Arm);
             ReceiveFromAll(events: false);
 
-            // On one machine the system lets whoever receives pay for the acknowledgement too: four times what the receiving costs. Those
-            // of the replies leave before the change, those of the events after it.
+            // On loopback, the receiver also pays for sending the TCP acknowledgment, which costs four times as much as the receive.
+            // Acknowledge the replies before the change, and delay the acknowledgments of the events until after it.
             foreach (WireSession watcher in _watchers)
                 TcpDescriptor.Acknowledge(watcher.Descriptor);
 
@@ -85,8 +85,8 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
     }
 
     /// <summary>
-    /// Lets more arrive. A generator that sleeps after every event has itself woken by every event, and the server's core does the waking:
-    /// a cost of having both on one machine. Watchers elsewhere would cost the server nothing once their event has left.
+    /// Sleeps briefly so that more frames arrive. Otherwise every event would wake the load generator, at the cost of the server's core.
+    /// That cost exists only because both run on one machine.
     /// </summary>
     private static unsafe void Gather()
     {
@@ -94,7 +94,7 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
         _ = Libc.Sleep(pause, null);
     }
 
-    /// <summary>One reply, or one event, from every watcher.</summary>
+    /// <summary>Receives one reply or one event from every watcher.</summary>
     private void ReceiveFromAll(bool events)
     {
         Span<long> ready = stackalloc long[256];

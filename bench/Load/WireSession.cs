@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>One session as bare frames on a bare descriptor, for loads in which a client reacts to what the server says.</summary>
+/// <summary>A session that exchanges raw frames on a raw descriptor, for workloads in which the client reacts to each response.</summary>
 internal sealed class WireSession : IDisposable
 {
     private static readonly byte[] CloseRequest = RequestFrames.Frame(OpCode.CloseSession, default(EmptyRecord), int.MaxValue);
@@ -18,7 +18,7 @@ internal sealed class WireSession : IDisposable
 
     public int Descriptor { get; }
 
-    /// <summary>Opens a session and demands that the server grants one.</summary>
+    /// <summary>Opens a session, and throws if the server refuses.</summary>
     public static WireSession Open(IPEndPoint server)
     {
         var session = new WireSession(TcpDescriptor.Connect(server));
@@ -30,10 +30,10 @@ internal sealed class WireSession : IDisposable
         return session;
     }
 
-    /// <summary>Sends a frame whole.</summary>
+    /// <summary>Sends a complete frame.</summary>
     public void Send(ReadOnlySpan<byte> frame) => TcpDescriptor.Send(Descriptor, frame);
 
-    /// <summary>Reads what has arrived; <see cref="TryTake"/> then gives the frames in it.</summary>
+    /// <summary>Reads the available bytes. <see cref="TryTake"/> then returns the frames in them.</summary>
     public void Receive()
     {
         if (_start > 0)
@@ -49,7 +49,7 @@ internal sealed class WireSession : IDisposable
         _end += Math.Max(0, count);
     }
 
-    /// <summary>The next whole frame without its length word; valid until the next <see cref="Receive"/>.</summary>
+    /// <summary>Takes the next complete frame, without its length prefix. It is valid until the next <see cref="Receive"/>.</summary>
     public bool TryTake(out ReadOnlySpan<byte> frame)
     {
         frame = default;
@@ -64,7 +64,7 @@ internal sealed class WireSession : IDisposable
         return true;
     }
 
-    /// <summary>Waits for the next frame; for preparing, never while something is measured.</summary>
+    /// <summary>Blocks until the next frame arrives. Do not call it during a measurement.</summary>
     public ReadOnlySpan<byte> Await()
     {
         using var epoll = new Epoll();
@@ -87,7 +87,7 @@ internal sealed class WireSession : IDisposable
             Send(CloseRequest);
             while (BinaryPrimitives.ReadInt32BigEndian(Await()) != int.MaxValue)
             {
-                // Events and late replies come before the one that ends the session.
+                // Skip the events and late replies that precede the reply to closeSession.
             }
         }
         catch (Exception error) when (error is IOException or TimeoutException)

@@ -1,6 +1,6 @@
 namespace Coordination.Bench.Load;
 
-/// <summary>What the sessions ask for.</summary>
+/// <summary>The requests that the sessions send.</summary>
 internal enum Workload
 {
     /// <summary>New persistent znodes under one parent.</summary>
@@ -18,18 +18,18 @@ internal enum Workload
     /// <summary>getChildren of one znode with many children: a read that costs the server more than the generator.</summary>
     List,
 
-    /// <summary>Removes what <see cref="Create"/> left; not measured.</summary>
+    /// <summary>Deletes the znodes that <see cref="Create"/> made. It is not measured.</summary>
     Delete,
 }
 
 /// <summary>One cell of the matrix.</summary>
-/// <param name="Workload">What is asked for.</param>
+/// <param name="Workload">The requests to send.</param>
 /// <param name="Sessions">Connections, one session each.</param>
 /// <param name="Pipeline">Requests each session keeps in flight.</param>
 /// <param name="ValueSize">Bytes of data in a znode.</param>
 internal readonly record struct Cell(Workload Workload, int Sessions, int Pipeline, int ValueSize);
 
-/// <summary>What one drive of one cell gave.</summary>
+/// <summary>The result of one run of a cell.</summary>
 internal sealed record Sample
 {
     public required long Operations { get; init; }
@@ -48,7 +48,9 @@ internal sealed record Sample
     /// <summary>Server context switches per operation.</summary>
     public double Switches { get; init; }
 
-    /// <summary>Share of one core that the generator used; near 1 it is the generator that was measured.</summary>
+    /// <summary>
+    /// The share of one core that the load generator used. Near 1, the generator is the bottleneck instead of the server.
+    /// </summary>
     public double GeneratorLoad { get; init; }
 
     public long ResidentBytes { get; init; }

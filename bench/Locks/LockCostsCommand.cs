@@ -10,7 +10,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Locks;
 
-/// <summary>`locks costs`: what one lock cycle consists of, and how long the round trips take that no design can avoid.</summary>
+/// <summary><c>locks costs</c>: breaks down the cost of one lock cycle, and measures the round trips that no design can avoid.</summary>
 internal static class LockCostsCommand
 {
     private const string Probe = "/probe";
@@ -51,7 +51,7 @@ internal static class LockCostsCommand
             LockRun run = await workload.RunAsync(locks, duration);
             double[] after = await CountAsync(system.Server, client);
 
-            // The disk's speed varies, so the floor is measured next to each workload.
+            // The disk's speed varies, so the baseline is measured next to each workload.
             double write = await TimeAsync(async () => await client.SetAsync(Probe, ReadOnlyMemory<byte>.Empty), duration / 4);
             double read = await TimeAsync(async () => await client.ExistsAsync(Probe), duration / 4);
             double cycles = run.PerSecond * duration.TotalSeconds;
@@ -68,7 +68,9 @@ internal static class LockCostsCommand
         table.Show();
     }
 
-    /// <summary>Adds to a workload with concurrent new names the fewest requests that leave the same znodes, without any lock logic.</summary>
+    /// <summary>
+    /// Adds a baseline to a workload with concurrent new names: the fewest requests that create the same znodes, with no lock logic.
+    /// </summary>
     private static (LockWorkload, LockSystem)[] WithFloor(LockWorkload workload, LockSystem system) => workload is { NewNames: true, Callers: > 1 }
         ? [(workload, system), (workload with { Title = "The same as one multi and one delete" }, new(system.Server, () => Bare(system.Server)))]
         : [(workload, system)];

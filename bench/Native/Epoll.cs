@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Bench.Native;
 
-/// <summary>Level-triggered readiness of many descriptors, each known by a tag. One thread waits; any thread may add.</summary>
+/// <summary>Level-triggered readiness of many descriptors, each identified by a tag. One thread waits, and any thread can add.</summary>
 internal sealed unsafe class Epoll : IDisposable
 {
     private const uint Readable = 1;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Bench.Native;
 
-/// <summary>The system calls that the generator and the stubs make without the runtime in between. Linux only.</summary>
+/// <summary>The system calls that the load generator and the stubs make directly, bypassing the runtime. Linux only.</summary>
 internal static unsafe partial class Libc
 {
     public const int Eintr = 4;

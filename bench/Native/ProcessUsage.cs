@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Coordination.Bench.Native;
 
-/// <summary>What the operating system says about a process: the only judge of CPU time that serves every language alike.</summary>
+/// <summary>The resource usage of a process according to the operating system, which measures every runtime in the same way.</summary>
 /// <param name="CpuSeconds">User and system time of all threads, ended ones included.</param>
 /// <param name="ResidentBytes">Resident set.</param>
-/// <param name="ContextSwitches">Of all living threads, voluntary and not.</param>
+/// <param name="ContextSwitches">The voluntary and involuntary context switches of all running threads.</param>
 internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentBytes, long ContextSwitches)
 {
     private const int ScheduledTime = 2;
@@ -16,13 +16,15 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
     public static ProcessUsage Of(int processId)
     {
         string stat = File.ReadAllText($"/proc/{processId}/stat");
-        // The command's name stands in parentheses and may hold spaces: fields count from behind it.
+        // The command name is in parentheses and may contain spaces, so count the fields after it.
         string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         long pages = long.Parse(fields[21], CultureInfo.InvariantCulture);
         return new ProcessUsage(CpuSecondsOf(processId), pages * Environment.SystemPageSize, Switches(processId));
     }
 
-    /// <summary>The process's own CPU clock in nanoseconds; /proc counts in ticks of 10 ms, too coarse for a short drive.</summary>
+    /// <summary>
+    /// Reads the process's CPU clock, which has nanosecond resolution. The 10 ms ticks in /proc are too coarse for a short sample.
+    /// </summary>
     public static unsafe double CpuSecondsOf(int processId)
     {
         long* time = stackalloc long[2];
@@ -47,7 +49,7 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
             }
             catch (IOException)
             {
-                // The thread ended between the listing and the look.
+                // The thread ended after it was listed.
             }
         }
 

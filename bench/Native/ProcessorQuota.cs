@@ -3,24 +3,24 @@ using System.Globalization;
 namespace Coordination.Bench.Native;
 
 /// <summary>
-/// A share of one core for one process, enforced by the system: a control group of its own. So three servers on a machine with two cores
-/// can be measured as if each had a machine of the same size.
+/// Limits one process to a share of one core, with its own cgroup. Three servers on a machine with two cores can then be measured as if
+/// each had its own machine of the same size.
 /// </summary>
 internal sealed class ProcessorQuota : IDisposable
 {
     private const string Root = "/sys/fs/cgroup";
 
-    // The least that the system takes for a quota; small slices are spread most evenly.
+    // The smallest quota that the kernel accepts. Small slices spread the CPU time most evenly.
     private const int QuotaMicroseconds = 1000;
 
-    // What the quota grants, other work on the machine may not take.
+    // The highest weights, so that other work on the machine cannot take the time that the quota grants.
     private const string MostWeight = "262144";
     private const string MostWeightUnified = "10000";
     private readonly string _group;
 
     private ProcessorQuota(string group) => _group = group;
 
-    /// <summary>Why quotas cannot be set on this system; null if they can.</summary>
+    /// <summary>The reason why quotas cannot be set on this system, or null if they can.</summary>
     public static string? Obstacle
     {
         get
@@ -44,9 +44,7 @@ internal sealed class ProcessorQuota : IDisposable
 
     private static string Parent => IsUnified ? Root : Path.Combine(Root, "cpu");
 
-    /// <summary>Limits a process, all its threads together, from now on.</summary>
-    /// <param name="processId">The process.</param>
-    /// <param name="share">Of one core, such as 0.2.</param>
+    /// <summary>Limits all threads of a process together to a share of one core, such as 0.2.</summary>
     public static ProcessorQuota Set(int processId, double share)
     {
         string group = Path.Combine(Parent, $"coordination-bench-{Environment.ProcessId}-{processId}");
@@ -68,7 +66,7 @@ internal sealed class ProcessorQuota : IDisposable
         return new ProcessorQuota(group);
     }
 
-    /// <summary>Takes the limit away; the process must have ended, or goes back where it was.</summary>
+    /// <summary>Removes the limit. A process that is still running moves to the root cgroup.</summary>
     public void Dispose()
     {
         foreach (string process in File.ReadAllLines(Path.Combine(_group, "cgroup.procs")))

@@ -4,7 +4,9 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Bench.Native;
 
-/// <summary>Sockets as bare descriptors: a generator that opens thousands of them a second may not pay for objects, finalizers and handles.</summary>
+/// <summary>
+/// Sockets as raw descriptors. A load generator that opens thousands per second cannot afford objects, finalizers and handles.
+/// </summary>
 internal static unsafe class TcpDescriptor
 {
     private const int InternetFamily = 2;
@@ -35,7 +37,7 @@ internal static unsafe class TcpDescriptor
         throw new IOException($"connect: errno {error}.");
     }
 
-    /// <summary>Takes a waiting connection, non-blocking and without delay; -1 if there is none.</summary>
+    /// <summary>Accepts a connection as a non-blocking socket with TCP_NODELAY. Returns -1 if none is waiting.</summary>
     public static int Accept(int listener)
     {
         int descriptor = Libc.Accept(listener, null, null, Libc.SocketNonBlocking | Libc.SocketCloseOnExec);
@@ -50,7 +52,7 @@ internal static unsafe class TcpDescriptor
         _ = Libc.SetOption(descriptor, TcpLevel, NoDelayOption, &one, sizeof(int));
     }
 
-    /// <summary>Acknowledges what has come at once, and what comes next together with the next request.</summary>
+    /// <summary>Acknowledges the received data immediately, and delays the next acknowledgment until the next request.</summary>
     public static void Acknowledge(int descriptor)
     {
         int value = 1;
@@ -59,7 +61,7 @@ internal static unsafe class TcpDescriptor
         _ = Libc.SetOption(descriptor, TcpLevel, QuickAcknowledgementOption, &value, sizeof(int));
     }
 
-    /// <summary>Sends a small frame whole.</summary>
+    /// <summary>Sends a small frame in one call.</summary>
     public static void Send(int descriptor, ReadOnlySpan<byte> frame)
     {
         fixed (byte* start = frame)
@@ -70,7 +72,7 @@ internal static unsafe class TcpDescriptor
         }
     }
 
-    /// <summary>Receives what is there; 0 at the end, -1 if nothing is there.</summary>
+    /// <summary>Receives the available bytes. Returns 0 at the end of the stream, or -1 if no data is available.</summary>
     public static int Receive(int descriptor, Span<byte> target)
     {
         fixed (byte* start = target)

@@ -2,7 +2,7 @@ using Coordination.Bench.Load;
 
 namespace Coordination.Bench.Reporting;
 
-/// <summary>The repeated drives of one cell of one server; every figure is a median of its own.</summary>
+/// <summary>The repeated samples of one cell on one server. The median of each metric is computed separately.</summary>
 internal sealed class Samples
 {
     private readonly List<Sample> _all = [];

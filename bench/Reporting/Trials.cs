@@ -1,13 +1,13 @@
 namespace Coordination.Bench.Reporting;
 
-/// <summary>The outcomes of one experiment, done again and again.</summary>
+/// <summary>The results of repeated trials of one measurement.</summary>
 internal sealed class Trials
 {
     private readonly List<double> _all = [];
 
     public void Add(double value) => _all.Add(value);
 
-    /// <summary>NaN if there is none.</summary>
+    /// <summary>The median, or NaN if there are no results.</summary>
     public double Median
     {
         get
@@ -20,6 +20,6 @@ internal sealed class Trials
         }
     }
 
-    /// <summary>NaN if there is none.</summary>
+    /// <summary>The maximum, or NaN if there are no results.</summary>
     public double Maximum => _all.Count == 0 ? double.NaN : _all.Max();
 }

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace Coordination.Bench.Stubs;
 
-/// <summary>Finds whole frames at the start of what a socket gave.</summary>
+/// <summary>Finds the complete frames at the start of the received bytes.</summary>
 internal static class FramePrefix
 {
-    /// <summary>The number of bytes that whole frames take.</summary>
+    /// <summary>Returns the total length of the complete frames.</summary>
     public static int LengthIn(ReadOnlySpan<byte> bytes)
     {
         int position = 0;

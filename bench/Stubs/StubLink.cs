@@ -14,7 +14,7 @@ internal abstract class StubLink
 
     public bool AwaitsLog { get; private set; }
 
-    /// <summary>Answers the whole frames at the start of <paramref name="bytes"/>; the number of bytes they took.</summary>
+    /// <summary>Answers the complete frames at the start of <paramref name="bytes"/>, and returns their total length.</summary>
     public int Take(ReadOnlySpan<byte> bytes, StubReplies replies, StubLog log, StubWatchers watchers)
     {
         int position = 0;
@@ -42,7 +42,7 @@ internal abstract class StubLink
         return position;
     }
 
-    /// <summary>Puts an event into the output; like a reply to a write it waits for the log.</summary>
+    /// <summary>Appends a watch event to the output. Like the reply to a write, it is sent after the fsync.</summary>
     public void Notify(StubReplies replies)
     {
         replies.Notify(Output);
@@ -58,6 +58,6 @@ internal abstract class StubLink
         AwaitsLog = false;
     }
 
-    /// <summary>Hands bytes to the transport, which may not keep the span.</summary>
+    /// <summary>Passes bytes to the transport, which must not keep the span.</summary>
     protected abstract void Transmit(ReadOnlySpan<byte> bytes);
 }

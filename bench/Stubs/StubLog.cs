@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Bench.Stubs;
 
-/// <summary>A log file, lengthened in large steps as ZooKeeper's is, written at the end and synced.</summary>
+/// <summary>An append-only log file that is preallocated in large steps, as ZooKeeper's is.</summary>
 internal sealed class StubLog : IDisposable
 {
     private const long Step = 64 * 1024 * 1024;

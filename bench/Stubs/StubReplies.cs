@@ -4,21 +4,21 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Stubs;
 
 /// <summary>
-/// Answers requests without a tree: the least that a server of this protocol can do. Remembers one value, the last one written, so
-/// that gets are answered with data of the right size. Only whoever runs the turn calls it.
+/// Answers requests without a data tree, which is the least work that a server of this protocol can do. It stores the last value written,
+/// so that reads return data of the right size. Only the event loop calls it.
 /// </summary>
 internal sealed class StubReplies
 {
     private byte[] _value = [];
     private long _zxid;
 
-    /// <summary>Whether the frame answered last left a watch. The stub knows one znode only, so a watch is on that.</summary>
+    /// <summary>Whether the last request set a watch. The stub has only one znode, so every watch is on it.</summary>
     public bool LeftWatch { get; private set; }
 
-    /// <summary>Whether the frame answered last changed what is watched.</summary>
+    /// <summary>Whether the last request changed the znode.</summary>
     public bool Changed { get; private set; }
 
-    /// <summary>Appends the event of a change.</summary>
+    /// <summary>Appends a data change event.</summary>
     public void Notify(FrameBuffer output)
     {
         int mark = output.BeginFrame();
@@ -30,8 +30,8 @@ internal sealed class StubReplies
     }
 
     /// <summary>Appends the reply to one frame.</summary>
-    /// <param name="frame">Without its length word.</param>
-    /// <param name="isHandshake">Whether it is the connection's first one.</param>
+    /// <param name="frame">The frame without its length prefix.</param>
+    /// <param name="isHandshake">Whether this is the connection's first frame.</param>
     /// <param name="output">The connection's output.</param>
     /// <returns>Whether the reply has to wait until the frame is durable.</returns>
     public bool Answer(ReadOnlySpan<byte> frame, bool isHandshake, FrameBuffer output)

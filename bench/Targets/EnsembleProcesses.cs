@@ -6,10 +6,10 @@ using Coordination.Bench.Load;
 
 namespace Coordination.Bench.Targets;
 
-/// <summary>Three servers that are one ensemble, each a process with a data directory of its own.</summary>
+/// <summary>An ensemble of three servers, each in its own process with its own data directory.</summary>
 internal sealed class EnsembleProcesses : IDisposable
 {
-    /// <summary>As many as the bars speak of.</summary>
+    /// <summary>The ensemble size that the performance targets assume.</summary>
     public const int Size = 3;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -20,7 +20,7 @@ internal sealed class EnsembleProcesses : IDisposable
         Servers = servers;
     }
 
-    /// <summary>As the tables call it.</summary>
+    /// <summary>The name in the results.</summary>
     public string Name { get; }
 
     public IReadOnlyList<ServerProcess> Servers { get; }
@@ -30,12 +30,12 @@ internal sealed class EnsembleProcesses : IDisposable
     /// <summary>All servers as one target of a load.</summary>
     public LoadTarget Target => TargetOf(Size);
 
-    /// <summary>Only the first servers take sessions; all are charged.</summary>
+    /// <summary>A load target that opens sessions only on the first servers, but counts the resource usage of all.</summary>
     public LoadTarget TargetOf(int servers) => new([.. EndPoints.Take(servers)], [.. Servers.Select(static server => server.Id)]);
 
-    /// <summary>Starts three programs at the same time and does not wait for them.</summary>
-    /// <param name="name">As the tables call it.</param>
-    /// <param name="start">Given a member's configuration file, the command to run.</param>
+    /// <summary>Starts three servers at the same time, without waiting for them.</summary>
+    /// <param name="name">The name in the results.</param>
+    /// <param name="start">Returns the command to run for a member's configuration file.</param>
     /// <param name="settings">More lines for every configuration file.</param>
     public static EnsembleProcesses Launch(string name, Func<string, ProcessStartInfo> start, params string[] settings)
     {
@@ -53,7 +53,7 @@ internal sealed class EnsembleProcesses : IDisposable
             ServerProcess.Launch($"{name}, server {i + 1}", member.Directory, ports[i], _ => start(member.Configuration)))]);
     }
 
-    /// <summary>Returns when every server serves.</summary>
+    /// <summary>Waits until every server grants sessions.</summary>
     public EnsembleProcesses AwaitAll()
     {
         foreach (ServerProcess server in Servers)
@@ -62,7 +62,7 @@ internal sealed class EnsembleProcesses : IDisposable
         return this;
     }
 
-    /// <summary>The server that leads, asked with the word <c>srvr</c>.</summary>
+    /// <summary>Finds the leader with the four-letter command <c>srvr</c>.</summary>
     public ServerProcess Leader()
     {
         long startedAt = Stopwatch.GetTimestamp();
@@ -76,7 +76,7 @@ internal sealed class EnsembleProcesses : IDisposable
         throw new TimeoutException($"{Name}: no leader was elected.");
     }
 
-    /// <summary>Returns when a server that was away follows again.</summary>
+    /// <summary>Waits until a server has rejoined as a follower.</summary>
     public void AwaitFollower(ServerProcess server)
     {
         long startedAt = Stopwatch.GetTimestamp();

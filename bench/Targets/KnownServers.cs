@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Coordination.Bench.Targets;
 
-/// <summary>How each server is started: same configuration, same disk, every write synced.</summary>
+/// <summary>Starts each kind of server with the same configuration, on the same disk, and with every write fsynced.</summary>
 internal static class KnownServers
 {
     private const string ApacheJar = "/usr/share/java/zookeeper.jar";
@@ -22,24 +22,24 @@ internal static class KnownServers
 
     public static bool ApacheIsInstalled => File.Exists(ApacheJar);
 
-    /// <summary>Debian's Apache ZooKeeper with the JVM's own defaults and 2 GB of heap.</summary>
+    /// <summary>Starts Debian's Apache ZooKeeper with a 2 GB heap and otherwise the JVM's defaults.</summary>
     public static ServerProcess Apache()
     {
         string directory = NewDirectory("apache");
         return ServerProcess.Start(ApacheName, directory, port => ApacheCommand(WriteConfiguration(directory, port)));
     }
 
-    /// <summary>Three of Debian's Apache ZooKeeper, as <see cref="Apache"/>; they are not waited for.</summary>
+    /// <summary>Starts an ensemble of three servers like <see cref="Apache"/>, without waiting for them.</summary>
     public static EnsembleProcesses ApacheEnsemble(params string[] settings) => EnsembleProcesses.Launch(ApacheName, ApacheCommand, settings);
 
-    /// <summary>Three of our servers; they are not waited for.</summary>
+    /// <summary>Starts an ensemble of three Coordination servers, without waiting for them.</summary>
     public static EnsembleProcesses OurEnsemble(params string[] settings) =>
         EnsembleProcesses.Launch(OurName, static configuration => Command([.. OurProgram(), configuration]), settings);
 
-    /// <summary>Our server, as one installs it after <see cref="UsePublished"/>, else as it was built beside this program.</summary>
-    /// <param name="name">As the tables call it.</param>
+    /// <summary>Starts a Coordination server: the Native AOT build after <see cref="UsePublished"/>, and otherwise the JIT build.</summary>
+    /// <param name="name">The name in the results.</param>
     /// <param name="settings">Lines for its configuration. A key without a dot gets the prefix <c>coordination.</c></param>
-    /// <param name="environment">Variables of its process, for the runtime: with them it runs as built.</param>
+    /// <param name="environment">Environment variables for the .NET runtime. If they are set, the JIT build is used.</param>
     public static ServerProcess Ours(string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null)
     {
         string directory = NewDirectory("ours");

@@ -4,14 +4,15 @@ using System.Runtime.InteropServices;
 namespace Coordination.Bench.Targets;
 
 /// <summary>
-/// Our server as one installs it: published for this system as one file of native code (docs/running.md). What is built beside this program
-/// is compiled while it starts, which three servers on two cores feel.
+/// Publishes the server as one Native AOT executable, as users install it (docs/running.md). The JIT build compiles during startup, which
+/// noticeably slows three servers on two cores.
 /// </summary>
 internal static class PublishedServer
 {
-    /// <summary>Publishes it, unless that has been done since the last change.</summary>
-    /// <param name="repositoryRoot">Where the sources are; they are left alone.</param>
-    /// <returns>The program; null if it could not be published, for example without access to the package of the compiler.</returns>
+    /// <summary>Publishes the server incrementally into <c>bench/bin</c>.</summary>
+    /// <returns>
+    /// The path of the executable, or null if publishing failed, for example because the compiler's package is unavailable.
+    /// </returns>
     public static string? Publish(string repositoryRoot)
     {
         string artifacts = Path.Combine(repositoryRoot, "bench", "bin", "published");

@@ -36,20 +36,20 @@ internal sealed class ServerProcess : IDisposable
 
     public int Id => _process.Id;
 
-    /// <summary>Where its snapshots and logs are.</summary>
+    /// <summary>The directory of the server's snapshots and logs.</summary>
     public string DataFiles => Path.Combine(_directory, "data", "version-2");
 
-    /// <summary>From the last start of the program until it granted a session.</summary>
+    /// <summary>The time from the latest start of the process until it granted a session.</summary>
     public TimeSpan TimeToAnswer { get; private set; }
 
     public LoadDriver Driver => new(EndPoint, Id);
 
     public SessionChurn Churn => new(EndPoint, Id);
 
-    /// <summary>Starts a program and returns when it grants a session.</summary>
-    /// <param name="name">As the tables call it.</param>
-    /// <param name="directory">Exists; removed at the end.</param>
-    /// <param name="start">Given the port, the command to run.</param>
+    /// <summary>Starts a server and waits until it grants a session.</summary>
+    /// <param name="name">The name in the results.</param>
+    /// <param name="directory">An existing directory, which is deleted on disposal.</param>
+    /// <param name="start">Returns the command to run for a port.</param>
     public static ServerProcess Start(string name, string directory, Func<int, ProcessStartInfo> start)
     {
         long startedAt = Stopwatch.GetTimestamp();
@@ -66,21 +66,21 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    /// <summary>Starts a program and does not wait for it: a member of an ensemble serves nobody before there is a quorum.</summary>
-    /// <param name="name">As the tables call it.</param>
-    /// <param name="directory">Exists; removed at the end.</param>
-    /// <param name="port">Where it is going to listen.</param>
-    /// <param name="start">Given the port, the command to run.</param>
+    /// <summary>Starts a server without waiting for it, because an ensemble member grants no sessions until there is a quorum.</summary>
+    /// <param name="name">The name in the results.</param>
+    /// <param name="directory">An existing directory, which is deleted on disposal.</param>
+    /// <param name="port">The port that the server will listen on.</param>
+    /// <param name="start">Returns the command to run for a port.</param>
     public static ServerProcess Launch(string name, string directory, int port, Func<int, ProcessStartInfo> start) =>
         new(name, new IPEndPoint(IPAddress.Loopback, port), directory, start);
 
-    /// <summary>What the program has written so far.</summary>
+    /// <summary>Returns the process's output so far.</summary>
     public IReadOnlyList<string> Output() => File.ReadAllLines(Path.Combine(_directory, "output.log"));
 
-    /// <summary>Stops the program in order.</summary>
+    /// <summary>Stops the process gracefully.</summary>
     public void Stop() => Stop(TimeSpan.FromSeconds(60));
 
-    /// <summary>Ends the program without its knowledge.</summary>
+    /// <summary>Kills the process with SIGKILL.</summary>
     public void Kill() => _ = Libc.Kill(_process.Id, SignalKill);
 
     /// <summary>Starts the program again after <see cref="Kill"/> or <see cref="Stop()"/>, and does not wait for it.</summary>
@@ -91,16 +91,16 @@ internal sealed class ServerProcess : IDisposable
         _process = Run();
     }
 
-    /// <summary>The program stands still, with all its connections open.</summary>
+    /// <summary>Pauses the process with SIGSTOP. Its connections stay open.</summary>
     public void Pause() => _ = Libc.Kill(_process.Id, SignalStop);
 
-    /// <summary>The program goes on.</summary>
+    /// <summary>Resumes the process with SIGCONT.</summary>
     public void Resume() => _ = Libc.Kill(_process.Id, SignalContinue);
 
-    /// <summary>Returns when the server grants a session.</summary>
+    /// <summary>Waits until the server grants a session.</summary>
     public void AwaitSession() => AwaitSession(Stopwatch.GetTimestamp());
 
-    /// <summary>Stops the program in order and starts it again on its data.</summary>
+    /// <summary>Stops the process gracefully and restarts it with the same data.</summary>
     public void Restart()
     {
         Stop();
@@ -142,7 +142,7 @@ internal sealed class ServerProcess : IDisposable
         return process;
     }
 
-    // A server that is about to start may take a connection and forget the request: it is asked again before long.
+    // A server that is still starting may accept a connection and never respond, so the timeout starts short.
     private void AwaitSession(long startedAt)
     {
         int patience = 100;
@@ -166,8 +166,8 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    // Below the range from which the system takes ports for clients: whoever asks such a port again and again whether a server is
-    // there yet is sooner or later connected with himself, and keeps the server from listening.
+    // Stay below the ephemeral port range. A client that polls a port in that range eventually connects to itself, which keeps the server
+    // from listening.
     public static int FreePort()
     {
         while (true)
@@ -181,7 +181,7 @@ internal sealed class ServerProcess : IDisposable
             }
             catch (SocketException)
             {
-                // Taken: another one.
+                // The port is in use. Try another one.
             }
         }
     }
