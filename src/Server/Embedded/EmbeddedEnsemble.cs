@@ -222,7 +222,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
         Task led = WaitAsync(all => all.Leader is { } now && now.Epoch > epoch, stop.Token).AsTask();
         try
         {
-            // Wait until the former leader serves again, which can be long after the new one leads.
+            // The outcome can arrive long after the new leader is elected, so it is used only to detect a rejected transfer.
             if (await Task.WhenAny(led, outcome).ConfigureAwait(false) == outcome && (await outcome.ConfigureAwait(false)).Refusal is { } reason)
                 throw new InvalidOperationException($"Cannot transfer leadership from server {former.Id} to server {successor}: {reason}.");
             await led.ConfigureAwait(false);

@@ -83,7 +83,7 @@ public sealed class EmbeddedMember
         if (_sight.State == EmbeddedMemberState.Paused)
             return _lastFigures with { State = EmbeddedMemberState.Paused };
 
-        // There is no host to ask while the member is starting.
+        // The host is null while the member is starting.
         if (_host is not { } host)
             return new EmbeddedMemberFigures(_sight.State, null, 0, 0, 0);
 

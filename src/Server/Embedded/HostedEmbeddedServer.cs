@@ -21,7 +21,7 @@ internal sealed class HostedEmbeddedServer(
     private EmbeddedServer? _server;
     private int _isStarted;
 
-    /// <summary>The running server; null before the start.</summary>
+    /// <summary>The running server, or null before it has started.</summary>
     public EmbeddedServer? Server => _server;
 
     /// <inheritdoc/>
@@ -71,7 +71,7 @@ internal sealed class HostedEmbeddedServer(
     /// <summary>Starts stopping in the background, for a container that is disposed synchronously.</summary>
     public void Dispose() => _ = Task.Run(async () => await DisposeAsync());
 
-    // On the thread pool, because the caller may block its own context while it waits for the server.
+    // Start on the thread pool, because the caller may block its own context while it waits for the server.
     private void StartOnce(CancellationToken cancellationToken)
     {
         if (Interlocked.Exchange(ref _isStarted, 1) == 0)

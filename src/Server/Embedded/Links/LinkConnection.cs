@@ -151,7 +151,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
         }
         catch (SocketException)
         {
-            // Not connected, or reset by the other side.
+            // The socket is not connected, or the other side has reset it.
         }
 
         socket.Dispose();

@@ -29,7 +29,10 @@ internal sealed class LinkFaults
             return (_reply ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    /// <summary>Claims the pending drop for a write. After true, the caller must call one of the next two methods.</summary>
+    /// <summary>
+    /// Claims the pending drop for a write. If this returns true, the caller must call <see cref="GiveReplyBack"/> or
+    /// <see cref="ReplyIsLost"/>.
+    /// </summary>
     public bool TryTakeReply()
     {
         lock (_gate)

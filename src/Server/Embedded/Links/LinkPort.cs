@@ -27,7 +27,7 @@ internal sealed class LinkPort : IDisposable
         Listen();
     }
 
-    /// <summary>The address that clients connect to.</summary>
+    /// <summary>The port that clients connect to.</summary>
     public int Port => _port.Port;
 
     /// <summary>Starts listening, unless the port already does.</summary>

@@ -55,7 +55,7 @@ internal sealed class LinkReplies(LinkFaults faults)
         return true;
     }
 
-    /// <summary>The connection is closed on both sides.</summary>
+    /// <summary>Reports the dropped reply, or releases the claim on it, once both sides of the connection are closed.</summary>
     public void End()
     {
         if (_isLost)
