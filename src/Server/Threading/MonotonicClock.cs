@@ -14,7 +14,7 @@ internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
 
     public TimeProvider Provider => time;
 
-    /// <summary>Whether the clock is manual. No thread can sleep by it, and a jump does not mean that the process was paused.</summary>
+    /// <summary>Whether the clock is manual. A thread cannot sleep on it, and a jump does not mean that the process was paused.</summary>
     public bool IsGiven => isGiven;
 
     /// <summary>Monotonic milliseconds.</summary>
