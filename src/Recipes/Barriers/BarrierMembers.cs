@@ -26,8 +26,6 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     public static List<string> Of(ZnodeChildren children) => [.. children.Names.Where(static child => child != Ready)];
 
     /// <summary>Whether enough of the children are participants. A nested barrier is not ephemeral and does not count.</summary>
-    /// <param name="present">The result of <see cref="Of"/>.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>Whether there were enough when the children were listed.</returns>
     public async Task<bool> AreEnoughAsync(List<string> present, CancellationToken cancellationToken) => present.Count >= enough
         && (await Task.WhenAll(present.Select(name => IsNestedAsync(name, cancellationToken)))).Count(static nested => !nested) >= enough;
@@ -67,10 +65,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         }
     }
 
-    /// <summary>Opens a round for all participants that have arrived.</summary>
-    /// <param name="counted">The znode of a participant that was counted.</param>
-    /// <param name="data">The data of <c>ready</c>.</param>
-    /// <param name="cancellationToken">Cancels.</param>
+    /// <summary>Opens a round for all participants that have arrived. <paramref name="counted"/> is the znode of one of them.</summary>
     /// <returns>False if <paramref name="counted"/> is gone, because the remaining participants may be too few.</returns>
     public async Task<bool> TryOpenAsync(ZnodePath counted, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
@@ -85,8 +80,6 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer one. Both have version 0, so the barrier's own version
     /// counts the deletions.
     /// </summary>
-    /// <param name="children">The listing that showed the znode.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>False if another round may have opened since the listing.</returns>
     public async Task<bool> TryCloseAsync(ZnodeChildren children, CancellationToken cancellationToken)
     {

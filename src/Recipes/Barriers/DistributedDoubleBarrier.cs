@@ -95,8 +95,6 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
     }
 
     /// <summary>Checks whether a participant of the round that <c>ready</c> opened is still inside. It can be the caller.</summary>
-    /// <param name="present">The participants.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>The zxid that opened the round, or null if the round is over.</returns>
     private async Task<long?> FindRoundInProgressAsync(List<string> present, CancellationToken cancellationToken)
     {

@@ -16,10 +16,7 @@ internal static class LockTimeout
     public static TimeSpan Left(TimeSpan timeout, TimeSpan elapsed) =>
         timeout == Timeout.InfiniteTimeSpan ? timeout : timeout > elapsed ? timeout - elapsed : TimeSpan.Zero;
 
-    /// <summary>
-    /// Runs <paramref name="attempt"/> and throws a <see cref="TimeoutException"/> that names <paramref name="what"/> if it returns null. A
-    /// null timeout is infinite.
-    /// </summary>
+    /// <summary>Runs an acquisition, and throws a <see cref="TimeoutException"/> if it returns null. A null timeout is infinite.</summary>
     public static async ValueTask<THandle> OrThrowAsync<THandle>(Func<TimeSpan, Task<THandle?>> attempt, string what, TimeSpan? timeout)
         where THandle : class
     {
