@@ -16,14 +16,14 @@ using Xunit.Sdk;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What an application does with a connection string: hosting, data protection and streams, on any real server.</summary>
+/// <summary>Tests hosting, data protection and streams through a connection string, against any real server.</summary>
 public abstract class ApplicationContract
 {
-    /// <summary>The clock of the clients. A server that runs in real time needs their heartbeats.</summary>
+    /// <summary>The clients' clock. A server that runs in real time needs clients that send heartbeats in real time.</summary>
     protected virtual TimeProvider Clock => TimeProvider.System;
 
     [Fact]
-    public async Task What_one_instance_protects_the_next_one_reads()
+    public async Task Data_protected_by_one_instance_is_readable_by_another()
     {
         string server = await ServerAsync();
         await using ServiceProvider first = Instance(server);
@@ -113,9 +113,11 @@ public abstract class ApplicationContract
             await client.DisposeAsync();
     }
 
-    /// <summary>Whatever happens to the tree and the connection, every stream reaches the server's state and reports every re-creation.</summary>
+    /// <summary>
+    /// After random changes and connection failures, every stream reaches the server's state and reports every re-created znode.
+    /// </summary>
     [Fact]
-    public async Task Streams_follow_random_histories()
+    public async Task Streams_reach_the_servers_state_after_random_histories()
     {
         const int AtOnce = 6;
         const int Steps = 60;
@@ -175,7 +177,7 @@ public abstract class ApplicationContract
             }
             finally
             {
-                // Still leading while the body winds up: the resignation comes after it.
+                // The service must still lead during cleanup, because it resigns only after this method returns.
                 runs.StoppedInOrder = await term.ConfirmAsync(CancellationToken.None);
             }
         }

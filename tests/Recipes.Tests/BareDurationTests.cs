@@ -14,13 +14,13 @@ public sealed class BareDurationTests
     [InlineData("RestartDelay")]
     [InlineData("GracePeriod")]
     [InlineData("MaximumTerm")]
-    public void Elected_service(string option) => AssertRule<ElectedServiceOptions>(option);
+    public void Elected_service_rejects_a_bare_number_as_a_duration(string option) => AssertRule<ElectedServiceOptions>(option);
 
     [Fact]
     public void Picker() => AssertRule<ServicePickerOptions>("DownTime");
 
     [Fact]
-    public async Task Host_does_not_start()
+    public async Task Host_does_not_start_with_a_bare_number_as_a_duration()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());

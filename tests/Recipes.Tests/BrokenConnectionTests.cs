@@ -5,13 +5,13 @@ using Polly;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Real connections break at answers drawn by a seed; recipes come out right all the same.</summary>
+/// <summary>Recipes stay correct when real connections break at responses chosen by a seeded random source.</summary>
 public sealed class BrokenConnectionTests
 {
     private static readonly int Rounds = ProofScale.Of(40, 200, 2000);
 
     [Fact]
-    public async Task Additions_are_made_once_or_called_unknown()
+    public async Task A_counter_addition_is_applied_once_or_reported_as_unknown()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -24,7 +24,7 @@ public sealed class BrokenConnectionTests
         int unknown = 0;
         for (int i = 0; i < Rounds; i++)
         {
-            // Of the two answers to an addition one is lost; sometimes somebody else writes in between.
+            // The connection breaks at one of the addition's two responses. Sometimes another client writes between additions.
             FrameVerdict verdict = chance.Next(2) == 0 ? FrameVerdict.Cut : FrameVerdict.ForwardThenCut;
             _ = proxy.OnFrame(FrameDirection.ToClient, chance.Next(1, 3), verdict);
             if ((await counter.AddAsync(1)).IsApplied)
@@ -43,7 +43,7 @@ public sealed class BrokenConnectionTests
     }
 
     [Fact]
-    public async Task A_cache_ends_in_the_servers_state_whatever_happened_in_the_gaps()
+    public async Task A_cache_reaches_the_servers_state_after_random_disconnects()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

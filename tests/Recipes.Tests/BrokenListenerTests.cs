@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>.NET calls listeners in the middle of what they listen to: whether they throw is no matter of the recipes.</summary>
+/// <summary>.NET calls metric and activity listeners synchronously, so recipes must tolerate listeners that throw.</summary>
 public sealed class BrokenListenerTests : IAsyncDisposable
 {
     private readonly FakeWorld _world = new();
@@ -14,7 +14,7 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _world.DisposeAsync();
 
     [Fact]
-    public async Task A_lock_comes_and_goes_though_every_measurement_throws()
+    public async Task A_lock_is_acquired_and_released_when_the_meter_listener_throws()
     {
         await using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = services.GetRequiredService<IMeterFactory>();
@@ -37,7 +37,7 @@ public sealed class BrokenListenerTests : IAsyncDisposable
         await UntilNothingIsLeftAsync(client);
         await using IDistributedLockHandle lost = await mutex.AcquireAsync();
 
-        // The server still has the session: its znode goes only if somebody deletes it.
+        // The session is still alive on the server, so the recipe must delete the znode itself.
         client.NoticeLoss();
 
         await UntilNothingIsLeftAsync(client);
@@ -53,9 +53,9 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lock_reaches_its_owner_though_the_beginning_or_the_end_of_its_span_throws(bool atBeginning)
+    public async Task A_lock_is_acquired_when_the_activity_listener_throws(bool atBeginning)
     {
-        // Others listen to the same source: only what this test does is disturbed.
+        // Other tests use the same activity source, so the listener throws only in this test's async flow.
         var own = new AsyncLocal<bool> { Value = true };
         int heard = 0;
         using var listener = new ActivityListener

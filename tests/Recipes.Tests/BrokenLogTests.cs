@@ -8,18 +8,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What the application's logger does is no matter of the recipes.</summary>
+/// <summary>Recipes tolerate an application logger that throws.</summary>
 public sealed class BrokenLogTests
 {
     [Fact]
-    public async Task Leadership_comes_and_goes_though_every_line_of_the_log_throws()
+    public async Task Leadership_is_gained_and_handed_over_when_the_logger_throws()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using ServiceProvider one = Services(server);
         await using ServiceProvider two = Services(server);
         await LeadAsync(one);
 
-        // Somebody who throws is reported by a thread that has nobody above it.
+        // A subscriber's exception is logged on a thread with no outer handler, where a logger exception would end the process.
         using IDisposable broken = one.GetRequiredService<Idle>().Latch.Changes.Subscribe(static change =>
         {
             if (change.State == LeadershipState.Resigned)

@@ -32,7 +32,7 @@ public sealed class CallerContextTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nor_any_other_kind_of_lock()
+    public async Task A_blocked_context_does_not_stop_reader_writer_locks_semaphores_or_composite_locks()
     {
         FakeClient client = _world.NewClient();
         IDistributedReaderWriterLock shared = client.CreateReaderWriterLock("/locks/shared");
@@ -55,7 +55,7 @@ public sealed class CallerContextTests : IAsyncDisposable
 
     private static Task<bool> DoneAsync(ValueTask task) => task.AsTask().ContinueWith(static t => t.IsCompletedSuccessfully, TaskScheduler.Default);
 
-    /// <summary>Starts a call on a thread whose context swallows everything posted to it.</summary>
+    /// <summary>Starts a call on a thread whose synchronization context discards every posted callback.</summary>
     private static async Task<T> OnBlockedContext<T>(Func<Task<T>> call)
     {
         var started = new TaskCompletionSource<Task<T>>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,7 +73,7 @@ public sealed class CallerContextTests : IAsyncDisposable
     {
         public override void Post(SendOrPostCallback d, object? state)
         {
-            // Never runs: a context whose thread is blocked for good.
+            // Discards the callback, to imitate a context whose thread is blocked forever.
         }
 
         public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException();

@@ -5,11 +5,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Instances of one application read what the others have protected.</summary>
+/// <summary>Data protection with keys that are stored in ZooKeeper.</summary>
 public sealed class DataProtectionTests
 {
     [Fact]
-    public async Task Without_a_server_the_reason_is_told()
+    public async Task Protecting_without_a_server_fails_with_the_servers_address()
     {
         var services = new ServiceCollection();
         services.AddLogging();

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A server and its clients in one host: the sessions end before the server does.</summary>
+/// <summary>When a server and its clients share a host, the sessions close before the server stops.</summary>
 public sealed class EmbeddedHostTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("coordination-").FullName;
@@ -26,13 +26,13 @@ public sealed class EmbeddedHostTests : IDisposable
     [InlineData(false, false)]
     [InlineData(true, true)]
     [InlineData(false, true)]
-    public async Task A_host_that_stops_ends_its_sessions_before_its_server_whatever_the_order(bool serverFirst, bool concurrently)
+    public async Task A_host_closes_its_sessions_before_its_server_in_any_registration_order(bool serverFirst, bool concurrently)
     {
         using IHost host = BuildHost(serverFirst, concurrently);
         await host.StartAsync();
         await UseAsync(host.Services);
 
-        // Stopped and not yet disposed: some hosts never are.
+        // The host is stopped but not disposed, because some applications never dispose it.
         await host.StopAsync();
 
         Assert.Empty(_log.Problems());
@@ -42,7 +42,7 @@ public sealed class EmbeddedHostTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_host_that_is_disposed_without_a_stop_ends_its_sessions_all_the_same(bool synchronously)
+    public async Task A_host_disposed_without_being_stopped_still_closes_its_sessions(bool synchronously)
     {
         IHost host = BuildHost(serverFirst: false, concurrently: false);
         await host.StartAsync();
@@ -54,13 +54,13 @@ public sealed class EmbeddedHostTests : IDisposable
         else
             await ((IAsyncDisposable)host).DisposeAsync();
 
-        // A synchronous disposal only begins the end; asking again waits for it.
+        // Synchronous disposal only starts the shutdown. Disposing again waits for it to finish.
         await server.DisposeAsync();
         await AssertNothingIsLeftAsync();
     }
 
     [Fact]
-    public async Task A_client_that_closed_long_ago_does_not_hold_up_the_stop()
+    public async Task A_client_that_is_already_disposed_does_not_delay_shutdown()
     {
         using IHost host = BuildHost(serverFirst: true, concurrently: false);
         await host.StartAsync();
@@ -81,13 +81,13 @@ public sealed class EmbeddedHostTests : IDisposable
         await services.GetRequiredKeyedService<IServiceRegistration>("orders").Status
             .FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 
-        // Out of the stream that told: a host disposed synchronously inside a subscriber would wait for that subscriber.
+        // Leaves the subscriber's callback, because disposing the host synchronously inside it would deadlock.
         await Task.Yield();
     }
 
     private async Task AssertNothingIsLeftAsync()
     {
-        // The sessions' timeouts are far away: what is gone was taken along by a session that ended in order.
+        // The sessions have not timed out yet, so only a graceful close can have deleted their znodes.
         await using EmbeddedServer again = await EmbeddedServer.StartAsync(new() { DataDirectory = _directory });
         await using var observer = CoordinationClient.Create(again.ConnectionString);
         Assert.Null(await observer.ExistsAsync("/here"));
@@ -114,7 +114,7 @@ public sealed class EmbeddedHostTests : IDisposable
     {
         options.DataDirectory = _directory;
 
-        // A slow sync is worth a warning, but a busy disk is none of these tests' business.
+        // A busy disk must not cause a slow-fsync warning, because a test asserts that no warning is logged.
         options.Configure = static server => server.SlowSyncThreshold = TimeSpan.FromHours(1);
     }
 

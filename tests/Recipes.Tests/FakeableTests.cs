@@ -4,7 +4,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Whoever tests his own code without a server can fake each of our interfaces, and make whatever a fake has to answer.</summary>
+/// <summary>Users can fake every public interface, and construct every value that a fake has to return.</summary>
 public sealed class FakeableTests
 {
     private static readonly Assembly[] Ours = [typeof(ICoordinationClient).Assembly, typeof(IDistributedLock).Assembly];
@@ -24,7 +24,7 @@ public sealed class FakeableTests
 
     private static Type Closed(Type type) => type.IsGenericTypeDefinition ? type.MakeGenericType(typeof(string)) : type;
 
-    /// <summary>The types that a type speaks of: what a task gives, what a list holds.</summary>
+    /// <summary>Returns a type and, recursively, its generic arguments, such as a task's result type.</summary>
     private static IEnumerable<Type> Parts(Type type) =>
         type.IsGenericType ? type.GetGenericArguments().SelectMany(Parts).Append(type) : [type];
 

@@ -6,7 +6,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Whoever uses the client and the recipes can put a fake of NSubstitute's in the place of each of their interfaces.</summary>
+/// <summary>Users can replace every interface of the client and the recipes with an NSubstitute fake.</summary>
 public sealed class FakesTests
 {
     private static readonly Assembly[] Packages = [typeof(ICoordinationClient).Assembly, typeof(IDistributedLock).Assembly];
@@ -36,9 +36,9 @@ public sealed class FakesTests
         Assert.True(members > 100, $"{members} members were found.");
     }
 
-    /// <summary>A fake is of no use if the test cannot make what it is to answer.</summary>
+    /// <summary>A fake is useless if a test cannot construct its return values.</summary>
     [Fact]
-    public void Everything_that_a_fake_is_to_answer_can_be_made()
+    public void Every_return_type_of_a_public_interface_can_be_constructed()
     {
         var cannotBeMade =
             from type in Interfaces
@@ -50,11 +50,11 @@ public sealed class FakesTests
     }
 
     [Fact]
-    public async Task A_faked_client_reads_writes_and_tells_changes()
+    public async Task A_faked_client_returns_configured_reads_writes_and_changes()
     {
         var znode = new Znode("/prices/tea", "250"u8.ToArray(), new ZnodeStat { Version = 3 });
         var client = Substitute.For<ICoordinationClient>();
-#pragma warning disable CA2012 // The substitute notes the call; nobody awaits its result.
+#pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
         client.TryGetAsync("/prices/tea").Returns(new ValueTask<Znode?>(znode));
         client.TrySetAsync("/prices/tea", default, 2).ReturnsForAnyArgs(new ValueTask<ZnodeStat?>((ZnodeStat?)null));
         client.BeginTransaction().Check("/prices/tea", 3).CommitAsync().Returns(new ValueTask<TransactionOutcome>(new TransactionOutcome(true, [])));
@@ -71,7 +71,7 @@ public sealed class FakesTests
     }
 
     [Fact]
-    public async Task Faked_recipes_hand_out_what_a_test_wants()
+    public async Task Faked_recipes_return_configured_values()
     {
         using var lost = new CancellationTokenSource();
         var term = Substitute.For<LeaderTerm>();
@@ -87,7 +87,7 @@ public sealed class FakesTests
         var price = Substitute.For<ISharedValue<int>>();
         price.Current.Returns(new Versioned<int>(10, 0, 1));
         var counter = Substitute.For<IDistributedCounter>();
-#pragma warning disable CA2012 // The substitute notes the call; nobody awaits its result.
+#pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
         latch.WaitForLeadershipAsync().ReturnsForAnyArgs(new ValueTask<LeaderTerm>(term));
         counter.AddAsync(1).ReturnsForAnyArgs(new ValueTask<CounterResult>(new CounterResult(CounterOutcome.Unknown, 1, 2)));
 #pragma warning restore CA2012
@@ -113,7 +113,7 @@ public sealed class FakesTests
 
     private static object? Nothing(Type type) => type.IsValueType ? Activator.CreateInstance(type) : null;
 
-    /// <summary>A type, and what it is a task, a list or a stream of.</summary>
+    /// <summary>Returns a type and, recursively, its generic arguments.</summary>
     private static IEnumerable<Type> PartsOf(Type type) => type.GetGenericArguments().SelectMany(PartsOf).Prepend(type);
 
     private static bool CanBeMade(Type type) =>

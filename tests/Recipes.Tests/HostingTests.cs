@@ -14,7 +14,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class HostingTests
 {
     [Fact]
-    public async Task A_lock_provider_is_there_without_a_line_of_its_own_and_locks_below_its_base()
+    public async Task A_lock_provider_is_registered_by_default_and_keeps_names_under_its_base_path()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using ServiceProvider services = Services(s => s.AddCoordination(server.ConnectionString).UseTestClock().AddServiceDirectory());
@@ -48,7 +48,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task A_service_is_registered_after_the_start_and_withdrawn_before_anything_stops()
+    public async Task A_service_is_registered_after_startup_and_deregistered_before_other_services_stop()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using var observer = Frozen.CreateClient(server.ConnectionString);
@@ -122,7 +122,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task What_is_added_twice_runs_once_and_each_client_has_its_own()
+    public async Task Services_added_twice_run_once_per_client()
     {
         await using EmbeddedServer own = await Frozen.StartServerAsync();
         await using EmbeddedServer shared = await Frozen.StartServerAsync();

@@ -7,11 +7,11 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Values, caches, barriers, groups, queues and leases out of a container.</summary>
+/// <summary>Resolves values, caches, barriers, groups, queues and leases from a service container.</summary>
 public sealed class ProviderHostingTests
 {
     [Fact]
-    public async Task Each_family_has_a_provider_below_its_base_on_the_client_of_its_key()
+    public async Task Each_recipe_provider_uses_its_base_path_and_its_keyed_client()
     {
         await using EmbeddedServer own = await Frozen.StartServerAsync();
         await using EmbeddedServer shared = await Frozen.StartServerAsync();
@@ -42,7 +42,7 @@ public sealed class ProviderHostingTests
     }
 
     [Fact]
-    public async Task The_log_of_the_application_tells_that_a_latch_has_lost_its_term()
+    public async Task A_lost_term_is_written_to_the_applications_log()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         var log = new FakeLogCollector();
@@ -61,7 +61,7 @@ public sealed class ProviderHostingTests
     }
 
     [Fact]
-    public async Task A_cache_lives_with_the_container_whichever_way_that_is_disposed()
+    public async Task A_cache_is_a_singleton_that_ends_when_its_container_is_disposed_synchronously()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         IZnodeCache cache;
@@ -78,6 +78,6 @@ public sealed class ProviderHostingTests
     }
 
     [Fact]
-    public void A_base_that_is_no_path_is_refused_at_once() =>
+    public void An_invalid_base_path_is_rejected_at_registration() =>
         Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddCoordination("127.0.0.1:1").AddQueues("queues"));
 }

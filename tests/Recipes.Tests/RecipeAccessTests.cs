@@ -6,13 +6,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Whatever a recipe creates, parents too, gets the access list that its client chooses.</summary>
+/// <summary>Every znode that a recipe creates, including parents, gets the ACL that its client is configured with.</summary>
 public sealed class RecipeAccessTests
 {
     private static readonly Acl[] Chosen = [new(Permissions.All, "ip", "127.0.0.1")];
 
     [Fact]
-    public async Task Every_znode_of_a_recipe_has_the_list_chosen_for_its_path_or_the_default()
+    public async Task Every_znode_of_a_recipe_has_the_ACL_configured_for_its_path_or_the_default()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using ServiceProvider services = new ServiceCollection()
@@ -41,7 +41,7 @@ public sealed class RecipeAccessTests
         }
     }
 
-    /// <summary>Counts the znodes from one downwards; each must have a list of just these schemes.</summary>
+    /// <summary>Counts the znodes of a subtree, and asserts that each ACL has exactly the given schemes.</summary>
     private static async Task<int> CountAsync(ICoordinationClient client, ZnodePath path, string[] schemes)
     {
         ZnodeAcl found = await client.GetAclAsync(path);

@@ -7,7 +7,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class ShutdownTests
 {
     [Fact]
-    public async Task All_recipes_of_a_client_share_two_seconds()
+    public async Task Cleanups_of_all_recipes_of_a_client_share_a_two_second_shutdown_limit()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();

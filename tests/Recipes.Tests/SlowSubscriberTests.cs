@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A subscriber that does not return delays nobody but itself.</summary>
+/// <summary>A subscriber that blocks delays only its own notifications.</summary>
 public sealed class SlowSubscriberTests : IDisposable
 {
     private readonly ManualResetEventSlim _release = new();
@@ -11,7 +11,7 @@ public sealed class SlowSubscriberTests : IDisposable
     public void Dispose() => _release.Dispose();
 
     [Fact]
-    public async Task A_latch_leads_one_term_after_another()
+    public async Task A_latch_starts_new_terms_while_a_subscriber_is_blocked()
     {
         await using var world = new FakeWorld();
         await using ILeaderLatch latch = world.NewClient().CreateLeaderLatch("/leaders/slow");
@@ -23,7 +23,7 @@ public sealed class SlowSubscriberTests : IDisposable
 
         for (int i = 0; i < 2; i++)
         {
-            // On a thread of its own: a call that hangs must not hang the test.
+            // Runs on the thread pool, so that a blocked call times out instead of hanging the test.
             LeaderTerm term = await Task.Run(async () => await latch.WaitForLeadershipAsync()).WaitAsync(Hang.Limit);
             await term.DisposeAsync();
         }
@@ -36,7 +36,7 @@ public sealed class SlowSubscriberTests : IDisposable
     }
 
     [Fact]
-    public async Task A_persistent_node_and_a_registration_are_kept_in_being()
+    public async Task A_persistent_node_and_a_registration_are_restored_while_a_subscriber_is_blocked()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -56,7 +56,7 @@ public sealed class SlowSubscriberTests : IDisposable
             "both znodes belong to the session");
     }
 
-    /// <summary>Takes the present state, and hangs at the first change.</summary>
+    /// <summary>Accepts the initial state, and blocks at the first change.</summary>
     private sealed class SecondHangs<T>(ManualResetEventSlim release, Action<T>? take = null, Action? completed = null) : IObserver<T>
     {
         private bool _began;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>In every recipe that waits, a timeout means that another client is in the way, and nothing else.</summary>
+/// <summary>In every recipe that waits, a timeout means only that another client is blocking the caller.</summary>
 public sealed class WaitTimeoutTests : IAsyncDisposable
 {
     private const string Path = "/locks/a";
@@ -35,7 +35,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public async Task Zero_timeout_succeeds_if_nothing_is_in_the_way(string recipe)
+    public async Task Zero_timeout_succeeds_if_nothing_blocks_the_caller(string recipe)
     {
         await UnblockedAsync(recipe);
 
@@ -134,7 +134,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Composite_lock_takes_as_long_as_the_server_keeps_responding()
+    public async Task Composite_lock_may_exceed_the_operation_timeout_while_the_server_keeps_responding()
     {
         FakeClient client = _world.NewClient();
         client.Before = (step, _, _) =>
@@ -168,7 +168,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         Assert.NotNull(run);
     }
 
-    /// <summary>Completes when the client starts to watch what is in its way.</summary>
+    /// <summary>Completes when the client starts to watch the znode that blocks it.</summary>
     private static Task WhenBlocked(FakeClient client)
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -184,7 +184,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     private async Task UnblockedAsync(string recipe) => await (await BlockAsync(recipe))();
 
-    /// <returns>A function that clears the way.</returns>
+    /// <returns>A function that unblocks the recipe.</returns>
     private async Task<Func<Task>> BlockAsync(string recipe)
     {
         FakeClient other = _world.NewClient();

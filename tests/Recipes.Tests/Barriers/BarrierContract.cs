@@ -3,14 +3,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What barriers promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of barriers, tested against every kind of server.</summary>
 public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/barriers/one";
 
     [Fact]
-    public async Task A_closed_gate_holds_everybody_back_until_it_opens()
+    public async Task A_closed_barrier_blocks_waiters_until_it_opens()
     {
         IDistributedBarrier ours = _one.CreateBarrier(Path);
         IDistributedBarrier theirs = _two.CreateBarrier(Path);
@@ -22,7 +21,7 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         await Assert.ThrowsAsync<TimeoutException>(async () => await theirs.WaitAsync(TimeSpan.FromMilliseconds(50)));
         Assert.False(waiting.IsCompleted);
 
-        // The gate belongs to nobody's session.
+        // The barrier's znode is persistent, so it outlives both sessions.
         await World.EndSessionAsync(_one);
         await World.EndSessionAsync(_two);
         await _one.SyncAsync(Path);
@@ -34,7 +33,7 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task Nobody_enters_before_all_are_there_and_nobody_leaves_before_all_have_finished()
+    public async Task Entering_and_leaving_a_double_barrier_wait_for_all_participants()
     {
         const int participants = 3;
         IDistributedDoubleBarrier[] barriers = [.. new[] { _one, _two, _one }.Select(c => c.CreateDoubleBarrier(Path, participants))];
@@ -57,7 +56,7 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task Who_gives_up_or_dies_is_not_counted()
+    public async Task A_participant_that_times_out_or_loses_its_session_is_not_counted()
     {
         IDistributedDoubleBarrier ours = _one.CreateDoubleBarrier(Path, 2);
         IDistributedDoubleBarrier theirs = _two.CreateDoubleBarrier(Path, 2);
@@ -73,14 +72,14 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         await using IBarrierStay stay = await theirs.EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
 
-        // Whoever dies inside holds nobody up.
+        // A participant that loses its session inside the barrier does not block the others.
         Task leaving = stay.LeaveAsync().AsTask();
         await World.EndSessionAsync(_one);
         await leaving.WaitAsync(Hang.Limit);
     }
 
     [Fact]
-    public async Task A_door_left_open_by_the_dead_is_closed_again()
+    public async Task A_stale_ready_znode_is_deleted_and_admits_no_participant()
     {
         await _two.CreateAsync(Path + "/ready", default, new() { CreateParents = true });
         await _one.SyncAsync(Path);

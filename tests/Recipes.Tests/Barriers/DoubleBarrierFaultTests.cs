@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Every step of entering and leaving fails or is cancelled in turn; nothing stays behind and nobody is stuck.</summary>
+/// <summary>Fails or cancels each step of entering and leaving. No znode may remain, and no participant may hang.</summary>
 public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 {
     private const string Path = "/barriers/faults";
@@ -58,7 +58,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task A_connection_lost_at_each_step_holds_nobody_up(int step)
+    public async Task A_connection_lost_at_any_step_blocks_no_participant(int step)
     {
         FakeClient one = _world.NewClient();
         FakeClient two = _world.NewClient();
@@ -79,11 +79,11 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// Whoever has been inside with a participant waits for his znode to go. Were it back at once under the same name, nobody would see
-    /// that it went: the one would wait for the other to leave, and he for somebody to enter.
+    /// A leaving participant waits until the others' znodes are deleted. If a znode reappeared immediately under the same name, the
+    /// deletion could be missed, and the two participants would wait for each other forever.
     /// </summary>
     [Fact]
-    public async Task With_another_session_a_participant_comes_by_another_name()
+    public async Task A_participant_rejoins_under_a_new_name_after_its_session_expires()
     {
         FakeClient one = _world.NewClient();
         FakeClient two = _world.NewClient();
@@ -98,11 +98,11 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
     }
 
-    /// <summary>Participants of Curator and kazoo have one name for all meetings, and may be back before we look again.</summary>
+    /// <summary>Curator and kazoo participants keep one name for all rounds, and may rejoin before the next check.</summary>
     [Theory]
     [InlineData("!lowest")]
     [InlineData("~highest")]
-    public async Task Who_has_left_and_is_back_under_the_same_name_is_waited_for_no_longer(string name)
+    public async Task Leaving_does_not_wait_for_a_participant_that_rejoined_under_the_same_name(string name)
     {
         FakeClient one = _world.NewClient();
         FakeClient peer = _world.NewClient();
@@ -129,9 +129,9 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         Assert.Equal([name], _world.Tree.Children(Path).Where(static child => child != "ready"));
     }
 
-    /// <summary>The two see each other and the door that participants left open who all died inside.</summary>
+    /// <summary>Two of three participants see each other and a <c>ready</c> znode left by participants that crashed.</summary>
     [Fact]
-    public async Task A_door_left_open_lets_nobody_in_before_all_are_there()
+    public async Task A_stale_ready_znode_does_not_admit_two_of_three_participants()
     {
         FakeClient one = _world.NewClient();
         FakeClient two = _world.NewClient();
@@ -146,7 +146,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
         Task<IBarrierStay>[] entering = [.. new[] { one, two }.Select(static client => client.CreateDoubleBarrier(Path, 3).EnterAsync().AsTask())];
 
-        // Both have seen the door, and then they take it away.
+        // Both participants find the stale znode before either deletes it.
         await both.Task.WaitAsync(Hang.Limit);
         await RecipeWorld.UntilChildrenAsync(_world.NewClient(), Path, 2);
         Assert.DoesNotContain(entering, static task => task.IsCompleted);
@@ -156,7 +156,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_gives_up_leaving_has_left_all_the_same()
+    public async Task A_participant_that_times_out_while_leaving_still_deletes_its_znode()
     {
         FakeClient one = _world.NewClient();
         IDistributedDoubleBarrier barrier = one.CreateDoubleBarrier(Path, 2);

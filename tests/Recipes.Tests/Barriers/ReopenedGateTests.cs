@@ -4,13 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A gate that opens and closes again while somebody who waits at it cannot see it lets him go on with all others.</summary>
+/// <summary>A barrier that opens and closes again releases a waiter that was disconnected at the time.</summary>
 public sealed class ReopenedGateTests
 {
     private const string Path = "/barriers/again";
 
     [Fact]
-    public async Task Between_two_connections()
+    public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_connections()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -22,7 +22,7 @@ public sealed class ReopenedGateTests
         await RecipeWorld.UntilAsync(
             async () => (await FourLetterWord.AskAsync(server.Port, "mntr")).Contains("zk_watch_count\t1\n", StringComparison.Ordinal), "the gate is watched");
 
-        // Answered behind what the wait has asked.
+        // Responses arrive in order, so the wait's own requests have completed after this one.
         await client.ExistsAsync(Path);
         proxy.RefusesConnections = true;
         proxy.CutAll();
@@ -34,7 +34,7 @@ public sealed class ReopenedGateTests
     }
 
     [Fact]
-    public async Task Between_two_sessions()
+    public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_sessions()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();

@@ -6,8 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What caches promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of caches, tested against every kind of server.</summary>
 public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Root = "/cache";
@@ -16,7 +15,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     [InlineData(CacheScope.Node, "/cache")]
     [InlineData(CacheScope.Children, "/cache /cache/a /cache/b")]
     [InlineData(CacheScope.Tree, "/cache /cache/a /cache/a/1 /cache/b")]
-    public async Task A_cache_holds_its_scope_in_order_and_follows_it(CacheScope scope, string paths)
+    public async Task A_cache_lists_its_scope_in_order_and_tracks_changes(CacheScope scope, string paths)
     {
         await _two.CreateAsync(Root, "root"u8.ToArray());
         foreach (string path in new[] { "/cache/b", "/cache/a", "/cache/a/1" })
@@ -36,7 +35,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task What_is_absent_may_appear_and_go_again()
+    public async Task A_cache_tracks_the_creation_and_deletion_of_its_root()
     {
         await using IZnodeCache cache = _one.CreateCache(Root);
         Assert.Empty((await cache.GetAsync()).Znodes);
@@ -50,9 +49,9 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         Assert.Null(await _one.TryGetAsync(Root));
     }
 
-    /// <summary>Curator's cache misses it: the new znode has the old one's version.</summary>
+    /// <summary>Curator's cache misses this change, because the new znode has the same version as the old one.</summary>
     [Fact]
-    public async Task A_znode_made_anew_while_nobody_looked_is_seen()
+    public async Task A_cache_detects_a_znode_recreated_between_sessions()
     {
         await _two.CreateAsync(Root, "old"u8.ToArray());
         await _one.SyncAsync(Root);
@@ -67,7 +66,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task Changes_come_with_before_and_after()
+    public async Task An_update_carries_the_old_and_the_new_znode()
     {
         await _two.CreateAsync(Root, "a"u8.ToArray());
         await _one.SyncAsync(Root);
@@ -91,7 +90,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task A_slow_or_throwing_subscriber_holds_up_nobody()
+    public async Task A_slow_or_throwing_subscriber_does_not_block_other_subscribers()
     {
         await using IZnodeCache cache = _one.CreateCache(Root);
         using var blocked = new SemaphoreSlim(0);
@@ -107,7 +106,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task When_the_cache_or_its_client_is_disposed_every_reader_is_told()
+    public async Task Disposing_the_cache_or_its_client_completes_every_reader()
     {
         IZnodeCache cache = _one.CreateCache(Root);
         Task<int> reading = cache.WatchAsync().CountAsync().AsTask();

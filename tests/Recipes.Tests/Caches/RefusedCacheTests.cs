@@ -4,11 +4,11 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A cache whose root may not be read any more has come to its end, and says so.</summary>
+/// <summary>A cache stops and reports the error when it loses permission to read its root.</summary>
 public sealed class RefusedCacheTests
 {
     [Fact]
-    public async Task Subscribers_are_told_why_and_the_last_view_that_it_may_be_old()
+    public async Task Denied_access_fails_subscribers_and_marks_the_last_view_as_suspended()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();

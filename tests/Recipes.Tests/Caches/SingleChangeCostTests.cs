@@ -9,14 +9,14 @@ public sealed class SingleChangeCostTests
     private const int Changes = 20;
 
     [Fact]
-    public void Service_directory() => AssertCostIsIndependentOfSize(static client =>
+    public void Service_directory_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client =>
         new(client.CreateServiceDirectory().Observe(ScriptedTree.Service).Subscribe(static list => Assert.NotNull(list.Instances[^1]))));
 
     [Theory]
     [InlineData(PickStrategy.RoundRobin)]
     [InlineData(PickStrategy.Weighted)]
     [InlineData(PickStrategy.ConsistentHash)]
-    public void Picker_with_a_failed_instance(PickStrategy strategy) => AssertCostIsIndependentOfSize(client =>
+    public void Picker_change_cost_is_independent_of_size_after_a_failure(PickStrategy strategy) => AssertCostIsIndependentOfSize(client =>
     {
         IServicePicker picker = client.CreateServiceDirectory().CreatePicker(ScriptedTree.Service, strategy);
         return new(picker, () =>
@@ -27,7 +27,7 @@ public sealed class SingleChangeCostTests
     });
 
     [Fact]
-    public void Http_router() => AssertCostIsIndependentOfSize(static client =>
+    public void Http_router_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client =>
     {
         var router = new ServiceRouter(client.CreateServiceDirectory(), new(), TimeProvider.System);
         ServicePicker picker = router.PickerOf(ScriptedTree.Service, new(ScriptedTree.Service, ["http"]));
@@ -37,7 +37,7 @@ public sealed class SingleChangeCostTests
     [Theory]
     [InlineData(CacheScope.Children)]
     [InlineData(CacheScope.Tree)]
-    public void Children_of_a_cache_view(CacheScope scope) => AssertCostIsIndependentOfSize(client =>
+    public void Cache_view_lists_children_at_a_cost_independent_of_size(CacheScope scope) => AssertCostIsIndependentOfSize(client =>
     {
         var cache = new ZnodeCache(RecipeContext.Of(client), ScriptedTree.Root, scope);
         return new(Disposable.Create(cache.Dispose), () => Assert.NotNull(cache.Current.ChildrenOf(cache.Root).First()));
@@ -48,7 +48,7 @@ public sealed class SingleChangeCostTests
         new(client.CreateGroup(ScriptedTree.Root).Subscribe(static view => Assert.NotNull(view.Members[^1]))));
 
     [Fact]
-    public void Partition_assignment() => AssertCostIsIndependentOfSize(static client => new(
+    public void Partition_assignment_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client => new(
         new Group(RecipeContext.Of(client), ScriptedTree.Root)
             .Observe(static () => new PartitionOwnership(ScriptedTree.Root, "m99", ["a", "b", "c"])).Subscribe(Assert.NotNull)));
 

@@ -15,7 +15,7 @@ public sealed class SnapshotConsistencyTests : IDisposable
     public void Dispose() => _tree.Dispose();
 
     [Fact]
-    public void Every_cache_view_keeps_the_children_of_its_own_moment()
+    public void Cache_views_are_not_affected_by_later_changes()
     {
         string[] names = ["a", "a-1", "a0", "a/x", "a/x/y", "a/z", "a-1/x", "b"];
         ZnodePath[] paths = [ScriptedTree.Root, .. names.Select(static name => ScriptedTree.Root / name)];
@@ -44,7 +44,7 @@ public sealed class SnapshotConsistencyTests : IDisposable
     }
 
     [Fact]
-    public void View_built_by_hand_lists_children_in_order_and_the_root_as_no_child()
+    public void A_constructed_view_lists_children_in_order_and_excludes_the_root()
     {
         ZnodePath[] paths = ["/b", "/", "/a/x", "/a"];
         var view = new ZnodeCacheView(ZnodePath.Root, paths.Select(static path => new Znode(path, default, default)));

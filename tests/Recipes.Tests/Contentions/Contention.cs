@@ -3,16 +3,16 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Something acquired.</summary>
-/// <param name="Handle">Gives it back.</param>
-/// <param name="ConfirmAsync">Asks the server for it.</param>
-/// <param name="Lost">Fires when it is lost.</param>
+/// <summary>An acquired lock, lease or leadership term.</summary>
+/// <param name="Handle">Releases it when disposed.</param>
+/// <param name="ConfirmAsync">Asks the server whether it is still held.</param>
+/// <param name="Lost">Cancelled when it is lost.</param>
 internal sealed record Acquired(IAsyncDisposable Handle, Func<ValueTask<bool>> ConfirmAsync, CancellationToken Lost);
 
-/// <summary>One recipe that somebody wants while a rival has it: the same faults are tried on all of them.</summary>
-/// <param name="Queues">The parents of contenders; without children when everything is over.</param>
-/// <param name="AcquireAsync">What is tried.</param>
-/// <param name="RivalAsync">What stands in its way; null if nothing does.</param>
+/// <summary>A recipe that one client acquires while another holds it, so that every recipe can be tested with the same faults.</summary>
+/// <param name="Queues">The parent znodes of the contenders. They must have no children at the end.</param>
+/// <param name="AcquireAsync">The acquisition under test.</param>
+/// <param name="RivalAsync">The competing acquisition that blocks it, or null if there is none.</param>
 internal sealed record Contention(
     IReadOnlyList<string> Queues,
     Func<ICoordinationClient, CancellationToken, Task<Acquired>> AcquireAsync,
@@ -20,7 +20,7 @@ internal sealed record Contention(
 {
     private static readonly LockOptions Bare = new() { Naming = ContenderNaming.Medallion };
 
-    /// <summary>Every recipe whose holds exclude each other.</summary>
+    /// <summary>Every recipe that provides mutual exclusion, by name.</summary>
     public static readonly IReadOnlyDictionary<string, Contention> All = new Dictionary<string, Contention>(StringComparer.Ordinal)
     {
         ["lock"] = new(
@@ -68,7 +68,7 @@ internal sealed record Contention(
         ["selector"] = Election("/c/selector", ElectionLayout.Selector),
     };
 
-    /// <summary>The names, for theories.</summary>
+    /// <summary>The keys of <see cref="All"/>, as theory data.</summary>
     public static TheoryData<string> Names => [.. All.Keys];
 
     private static Contention Election(string path, ElectionLayout layout)

@@ -5,8 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Every step that a recipe takes with its client fails in turn, before it takes effect and between effect and answer: there is no ghost,
-/// no stuck waiter and no session kept for nothing.
+/// Fails each client call of a recipe, both before and after it takes effect. No orphaned znode, hanging waiter or session hold may remain.
 /// </summary>
 public sealed class EveryStepTests
 {
@@ -16,12 +15,12 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cancelled_at_any_step_it_leaves_nothing(string recipe) =>
+    public Task Cancellation_at_any_step_leaves_no_znode(string recipe) =>
         AtEveryStepAsync(recipe, static (_, cancel, _) => cancel.Cancel(), mayFail: static e => e is OperationCanceledException);
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task When_the_session_ends_at_any_step_it_goes_on_with_the_next(string recipe) =>
+    public Task Session_expiry_at_any_step_continues_with_the_next_session(string recipe) =>
         AtEveryStepAsync(recipe, static (client, _, _) => client.ExpireSession(), mayFail: e => recipe == "downgrade" && e is SessionLostException);
 
     [Theory]
@@ -31,7 +30,7 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task When_an_answer_is_lost_at_any_step_it_fails_clean_or_goes_on(string recipe) =>
+    public Task A_response_lost_at_any_step_is_recovered_or_fails_cleanly(string recipe) =>
         AtEveryStepAsync(
             recipe,
             static (_, _, path) => throw new OutcomeUnknownException("The answer was lost.", path),
@@ -45,8 +44,8 @@ public sealed class EveryStepTests
         Assert.InRange(step, 4, 200);
     }
 
-    /// <summary>One acquisition with one fault.</summary>
-    /// <returns>False if it has fewer steps.</returns>
+    /// <summary>Runs one acquisition with a fault at the given step.</summary>
+    /// <returns>False if the acquisition finished before that step.</returns>
     private static async Task<bool> ReachesAsync(Contention contention, int step, Fault fault, Func<Exception, bool> mayFail)
     {
         await using var world = new FakeWorld();
@@ -60,7 +59,7 @@ public sealed class EveryStepTests
         {
             bool now = Interlocked.Increment(ref taken) == step;
 
-            // What comes after the wait is reached only if the rival leaves.
+            // The steps after the wait are reached only if the other client releases.
             if (rival is not null && (now || name is "wait" or "watch"))
                 _ = rival.DisposeAsync().AsTask();
             if (now)
@@ -82,10 +81,10 @@ public sealed class EveryStepTests
         }
         catch (Exception e) when (reached && mayFail(e))
         {
-            // Told to the caller, as it should be.
+            // This fault is allowed to reach the caller.
         }
 
-        // The second lease of the semaphore's rival lives until its session ends.
+        // In the semaphore case, the other client holds a lease that only the end of its session releases.
         rivals.ExpireSession();
         await RecipeWorld.UntilAsync(
             () => Task.FromResult(world.Tree.Ephemerals().Count == 0 && client.Holds == 0),

@@ -44,7 +44,7 @@ public sealed class AutomaticUrlTests
     [Theory]
     [InlineData("10.1.2.3", 8080, "http://10.1.2.3:8080")]
     [InlineData("localhost", null)]
-    public async Task Any_web_server_is_asked_and_one_in_memory_is_registered_without_a_port(string host, int? port, params string[] urls)
+    public async Task Any_web_server_is_registered_even_one_without_a_port(string host, int? port, params string[] urls)
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         var addresses = new ServerAddressesFeature();

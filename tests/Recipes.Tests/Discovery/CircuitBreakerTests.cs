@@ -8,7 +8,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Requests turn away from instances that can be reached and fail, and come back carefully.</summary>
+/// <summary>A circuit breaker routes requests away from reachable instances that fail, and probes them before using them again.</summary>
 public sealed class CircuitBreakerTests : IDisposable
 {
     private static readonly TimeSpan Break = TimeSpan.FromSeconds(30);
@@ -21,7 +21,7 @@ public sealed class CircuitBreakerTests : IDisposable
     public CircuitBreakerTests()
     {
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
-#pragma warning disable CA2012 // The substitute notes the call; nobody awaits its result.
+#pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
         directory.GetServicesAsync(Arg.Any<CancellationToken>()).Returns(new ValueTask<IReadOnlyList<string>>(["orders"]));
 #pragma warning restore CA2012
         ServiceInstance[] all = [Instance("a", 1), Instance("b", 2)];
@@ -44,22 +44,22 @@ public sealed class CircuitBreakerTests : IDisposable
     }
 
     [Fact]
-    public async Task An_instance_that_answers_with_failures_is_left_out_until_one_request_has_tried_it()
+    public async Task A_failing_instance_is_skipped_until_a_trial_request_succeeds()
     {
         _instances.Failing.TryAdd(1, true);
         await CallAsync(8);
         Assert.Equal(4, _instances.Take(1));
 
-        // Left out, every request succeeds.
+        // The failing instance is skipped, so every request succeeds.
         Assert.All(await CallAsync(10), static status => Assert.Equal(HttpStatusCode.OK, status));
         Assert.Equal(0, _instances.Take(1));
 
-        // It still fails: one request finds that out.
+        // After the break, a single trial request finds that the instance still fails.
         _time.Advance(Break + TimeSpan.FromSeconds(1));
         Assert.Single(await CallAsync(10), HttpStatusCode.InternalServerError);
         Assert.Equal(1, _instances.Take(1));
 
-        // It has recovered.
+        // The instance recovers and gets its share of requests again.
         _instances.Failing.Clear();
         _time.Advance(Break + TimeSpan.FromSeconds(1));
         await CallAsync(10);
@@ -67,7 +67,7 @@ public sealed class CircuitBreakerTests : IDisposable
     }
 
     [Fact]
-    public async Task While_one_request_tries_an_instance_the_others_go_elsewhere()
+    public async Task During_a_trial_request_other_requests_use_other_instances()
     {
         _instances.Failing.TryAdd(1, true);
         await CallAsync(8);
@@ -84,9 +84,9 @@ public sealed class CircuitBreakerTests : IDisposable
         Assert.Equal(1, _instances.Take(1));
     }
 
-    /// <summary>Whoever limits the time of his requests cancels them, as <see cref="HttpClient.Timeout"/> does.</summary>
+    /// <summary>A caller's timeout, such as <see cref="HttpClient.Timeout"/>, reaches the handler as a cancellation.</summary>
     [Fact]
-    public async Task An_instance_that_does_not_answer_is_left_out_too()
+    public async Task An_instance_that_does_not_respond_is_skipped()
     {
         _instances.Silent.TryAdd(1, true);
         await GiveUpAsync(8, after: TimeSpan.FromSeconds(2));
@@ -95,7 +95,7 @@ public sealed class CircuitBreakerTests : IDisposable
         await GiveUpAsync(10, after: TimeSpan.Zero);
         Assert.Equal(0, _instances.Take(1));
 
-        // Given up at once, the request that tries it has shown nothing: it stays out.
+        // A trial request that is cancelled immediately proves nothing, so the circuit stays open.
         _time.Advance(Break + TimeSpan.FromSeconds(1));
         await GiveUpAsync(2, after: TimeSpan.Zero);
         Assert.Equal(1, _instances.Take(1));
@@ -104,7 +104,7 @@ public sealed class CircuitBreakerTests : IDisposable
     }
 
     [Fact]
-    public async Task Requests_given_up_at_once_say_nothing_about_an_instance()
+    public async Task Requests_cancelled_immediately_do_not_count_as_failures()
     {
         _instances.Silent.TryAdd(1, true);
         await GiveUpAsync(20, after: TimeSpan.Zero);
@@ -112,7 +112,7 @@ public sealed class CircuitBreakerTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_refused_when_all_instances_fail()
+    public async Task Requests_are_still_sent_when_all_instances_fail()
     {
         _instances.Failing.TryAdd(1, true);
         _instances.Failing.TryAdd(2, true);
@@ -123,7 +123,7 @@ public sealed class CircuitBreakerTests : IDisposable
 
     private static ServiceInstance Instance(string id, int port) => new() { Name = "orders", Id = id, Address = "10.0.0.1", Port = port };
 
-    /// <summary>Calls one after another, and gives up each that gets no answer.</summary>
+    /// <summary>Sends requests sequentially, and cancels each one that gets no response.</summary>
     private async Task GiveUpAsync(int times, TimeSpan after)
     {
         for (int i = 0; i < times; i++)
@@ -153,7 +153,7 @@ public sealed class CircuitBreakerTests : IDisposable
         return answers;
     }
 
-    /// <summary>Counts the requests of each port and lets some fail.</summary>
+    /// <summary>Counts requests per port, and fails or ignores those for selected ports.</summary>
     private sealed class Instances : HttpMessageHandler
     {
         private readonly ConcurrentQueue<int> _requests = new();
@@ -167,10 +167,10 @@ public sealed class CircuitBreakerTests : IDisposable
 
         public int Count => _requests.Count;
 
-        /// <summary>Completes when the next request gets no answer.</summary>
+        /// <summary>Completes when the next request reaches an instance that does not respond.</summary>
         public Task BecomesSilent() => (_silence = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-        /// <summary>How many requests a port has had since the last look.</summary>
+        /// <summary>Returns the number of requests for a port and resets that count.</summary>
         public int Take(int port)
         {
             int[] all = [.. _requests];

@@ -5,8 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What registration and directory promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of service registration and the directory, tested against every kind of server.</summary>
 public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Znode = "/services/stock/one";
@@ -21,7 +20,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     };
 
     [Fact]
-    public async Task A_registered_instance_is_found_and_a_withdrawn_one_is_not()
+    public async Task An_instance_is_listed_until_it_is_deregistered()
     {
         IServiceDirectory directory = _two.CreateServiceDirectory();
         await using IServiceRegistration registration = _one.RegisterService(One);
@@ -37,7 +36,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task An_update_is_a_set_of_the_same_znode()
+    public async Task Updating_a_registration_keeps_its_znode()
     {
         await using IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -52,7 +51,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task When_the_client_is_disposed_nobody_waits_for_ever()
+    public async Task Disposing_the_client_fails_picks_and_updates()
     {
         IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -68,7 +67,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_registration_comes_back_with_the_next_session()
+    public async Task A_registration_is_restored_in_the_next_session()
     {
         await using IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -81,7 +80,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_registration_that_somebody_deletes_or_overwrites_is_restored()
+    public async Task A_deleted_or_overwritten_registration_is_restored()
     {
         await using IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -95,7 +94,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_znode_of_a_dying_session_gives_way_to_the_new_one()
+    public async Task A_registration_replaces_the_znode_of_an_expired_session()
     {
         await _two.CreateAsync(Znode, ServiceInstanceJson.Write(One), new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         await using IServiceRegistration registration = _one.RegisterService(One);
@@ -107,7 +106,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_directory_follows_a_service_and_skips_broken_entries()
+    public async Task A_directory_tracks_a_service_and_skips_broken_entries()
     {
         IServiceDirectory directory = _two.CreateServiceDirectory();
         var snapshots = new LatestSnapshot(directory.Observe("stock"));
@@ -141,9 +140,9 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         Assert.Equal(["one", "two"], picks[..2].Order());
     }
 
-    /// <summary>As Curator registers the type <c>DYNAMIC_SEQUENTIAL</c>: the znodes have numbers, which the JSON does not know.</summary>
+    /// <summary>Curator registers <c>DYNAMIC_SEQUENTIAL</c> instances this way: only the znode's name has the sequence number.</summary>
     [Fact]
-    public async Task Instances_with_one_id_in_their_JSON_are_called_in_turn()
+    public async Task Sequential_instances_with_the_same_id_in_their_JSON_are_picked_in_turn()
     {
         CreateOptions numbered = new() { Kind = CreateKind.EphemeralSequential, CreateParents = true };
         ServiceInstance worker = One with { Id = "w-", ServiceType = ServiceType.DynamicSequential };

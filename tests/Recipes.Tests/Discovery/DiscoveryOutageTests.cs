@@ -6,7 +6,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Discovery tells an outage from a service that has no instances.</summary>
+/// <summary>Discovery distinguishes an outage from a service that has no instances.</summary>
 public sealed class DiscoveryOutageTests : IAsyncLifetime
 {
     private static readonly LogicalAddress Stock = new("stock", ["http"]);
@@ -83,7 +83,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     [Theory]
     [InlineData(100)]
     [InlineData(3_600_000)]
-    public async Task Request_carries_the_outage_whichever_timeout_ends_first(int operationTimeout)
+    public async Task Request_reports_the_outage_whichever_timeout_expires_first(int operationTimeout)
     {
         Disconnect();
         using var router = new ServiceRouter(Directory(TimeSpan.FromMilliseconds(operationTimeout)), new(), _time);

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Requests for a service reach its instances.</summary>
+/// <summary>HTTP requests to a service name are routed to the service's instances.</summary>
 public sealed class HttpDiscoveryTests : IAsyncLifetime
 {
     private readonly Instances _network = new();
@@ -47,7 +47,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_service_is_called_by_its_name_and_by_the_best_scheme()
+    public async Task A_service_name_resolves_to_the_first_scheme_that_its_instance_supports()
     {
         await RegisterAsync("orders", "one", port: 80, sslPort: 443);
         await RegisterAsync("stock", "one", port: 8080);
@@ -67,10 +67,10 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     [InlineData("https://localhost/a")]
     [InlineData("http://10.1.1.1/a")]
     [InlineData("http://[::1]/a")]
-    public async Task Hosts_are_called_as_they_stand(string address) => Assert.Equal(address, await GetAsync(address));
+    public async Task Ordinary_host_names_are_not_rewritten(string address) => Assert.Equal(address, await GetAsync(address));
 
     [Fact]
-    public async Task An_instance_that_cannot_be_reached_is_passed_over_and_then_left_out()
+    public async Task An_unreachable_instance_is_skipped_for_this_and_later_requests()
     {
         await RegisterAsync("orders", "one", port: 1001);
         await RegisterAsync("orders", "two", port: 1002);
@@ -88,7 +88,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task So_it_is_behind_a_handler_that_adds_to_the_query()
+    public async Task An_unreachable_instance_is_skipped_when_an_inner_handler_changes_the_query()
     {
         await RegisterAsync("orders", "one", port: 1001);
         await RegisterAsync("orders", "two", port: 1002);
@@ -101,7 +101,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_machine_that_never_answers_is_passed_over()
+    public async Task An_instance_whose_connection_times_out_is_skipped()
     {
         await RegisterAsync("orders", "one", port: 1001);
         await RegisterAsync("orders", "two", port: 1002);
@@ -114,7 +114,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Instances_without_a_port_for_the_scheme_are_passed_over()
+    public async Task Instances_without_a_port_for_the_scheme_are_skipped()
     {
         await RegisterAsync("orders", "one", port: 1001);
         await RegisterAsync("orders", "two", sslPort: 1002);
@@ -131,7 +131,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     [InlineData("host/path", 1001)]
     [InlineData("10.0.0.2", -1)]
     [InlineData("10.0.0.2", 70_000)]
-    public async Task An_instance_whose_address_is_none_is_passed_over(string address, int port)
+    public async Task An_instance_with_an_invalid_address_is_skipped(string address, int port)
     {
         await _registrar.CreateAsync(
             "/services/orders/one",
@@ -146,9 +146,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         Assert.All(answers, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
     }
 
-    /// <summary>With .NET's own handler, which follows redirects by itself.</summary>
+    /// <summary>Uses .NET's own handler, which follows redirects automatically.</summary>
     [Fact]
-    public async Task A_request_that_an_instance_has_redirected_to_nowhere_is_not_sent_again()
+    public async Task A_request_redirected_to_an_unreachable_address_is_not_sent_again()
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -170,7 +170,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_service_is_found_whatever_its_capitals()
+    public async Task Service_names_are_matched_case_insensitively()
     {
         await RegisterAsync("Orders", "one", port: 1001);
 
@@ -179,7 +179,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Connecting_is_limited_unless_the_caller_said_how()
+    public void The_connect_timeout_defaults_to_5_seconds_unless_the_caller_sets_one()
     {
         var services = new ServiceCollection();
         services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
@@ -203,7 +203,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_an_instance_the_request_says_so()
+    public async Task A_request_to_a_service_without_instances_times_out_and_names_the_service()
     {
         Task request = GetAsync("https+http://nobody");
         var directory = (NotedDirectory)_services.GetRequiredService<IServiceDirectory>();
@@ -226,10 +226,10 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
             async () => (await _registrar.CreateServiceDirectory().GetInstancesAsync(service, Cancellation)).Any(i => i.Id == id), $"{id} is registered");
     }
 
-    /// <summary>Answers with the address that was called.</summary>
+    /// <summary>Responds with the URI that was requested.</summary>
     private sealed class Instances : HttpMessageHandler
     {
-        /// <summary>Connects to nothing, as to a machine without power, so that the error is .NET's own.</summary>
+        /// <summary>Never finishes connecting, like a powered-off machine, so that .NET raises its real timeout error.</summary>
         private readonly HttpMessageInvoker _void = new(new SocketsHttpHandler
         {
             ConnectTimeout = TimeSpan.FromMilliseconds(50),

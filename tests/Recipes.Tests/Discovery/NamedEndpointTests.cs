@@ -69,7 +69,7 @@ public sealed class NamedEndpointTests
     [Theory]
     [InlineData("[1]")]
     [InlineData("""{"a":1,"b":"/path","c":null}""")]
-    public void Field_with_another_meaning_does_not_hide_the_instance(string endpoints) =>
+    public void An_endpoints_field_in_another_format_is_ignored(string endpoints) =>
         Assert.Empty(ServiceInstanceJson.Read(Encoding.UTF8.GetBytes($$"""{"name":"stock","endpoints":{{endpoints}}}""")).Endpoints);
 
     [Theory]

@@ -2,13 +2,16 @@ using System.Reactive.Linq;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A directory that tells what its only follower knows.</summary>
+/// <summary>A directory that records the instance lists delivered to its only subscriber.</summary>
 internal sealed class NotedDirectory(IServiceDirectory directory) : IServiceDirectory
 {
     private volatile ServiceSnapshot? _given;
     private volatile ServiceSnapshot? _taken;
 
-    /// <summary>Whether the follower may know an instance: from before he is given a list with it until he has taken in one without it.</summary>
+    /// <summary>
+    /// Whether the subscriber may still use an instance. True from just before it receives a list with the instance until it has processed
+    /// a list without it.
+    /// </summary>
     public bool Lists(int port) => Has(_given, port) || Has(_taken, port);
 
     /// <summary>Whether the subscriber has processed a list.</summary>

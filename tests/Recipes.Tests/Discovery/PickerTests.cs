@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>How instances are chosen, over lists made by hand.</summary>
+/// <summary>Tests the picker's strategies with instance lists that the test supplies.</summary>
 public sealed class PickerTests : IDisposable
 {
     private readonly Subject<ServiceSnapshot> _lists = new();
@@ -15,7 +15,7 @@ public sealed class PickerTests : IDisposable
     public void Dispose() => _lists.Dispose();
 
     [Fact]
-    public void A_sticky_picker_stays_until_its_instance_goes()
+    public void A_sticky_picker_keeps_its_instance_until_it_is_removed()
     {
         using ServicePicker picker = Picker(PickStrategy.Sticky);
         Publish("a", "b", "c");
@@ -31,7 +31,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void The_least_busy_is_taken_and_equals_take_turns()
+    public void Least_outstanding_picks_the_least_busy_instance_and_rotates_among_ties()
     {
         using ServicePicker picker = Picker(PickStrategy.LeastOutstanding);
         Publish("a", "b", "c");
@@ -46,13 +46,13 @@ public sealed class PickerTests : IDisposable
 
         Assert.Equal(["b", "b"], Enumerable.Range(0, 2).Select(_ => picker.BeginCall()!.Instance.Id));
 
-        // What is under way is remembered when the list changes.
+        // The counts of calls in flight survive a change of the list.
         Publish("a", "b", "c", "d");
         Assert.Equal("d", picker.Pick()!.Id);
     }
 
     [Fact]
-    public void Weights_are_kept_exactly_and_smoothly()
+    public void Weighted_picks_are_exactly_proportional_and_interleaved()
     {
         using ServicePicker picker = Picker(PickStrategy.Weighted);
         ServicePayload heavy = ServicePayload.FromObject(new() { ["weight"] = "3" }, WeightJson.Default.DictionaryStringString, "x.Y");
@@ -65,7 +65,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void A_weight_of_zero_gets_nothing_unless_all_have_it()
+    public void An_instance_with_weight_zero_is_picked_only_if_all_weights_are_zero()
     {
         using ServicePicker picker = Picker(PickStrategy.Weighted, static o => o.Weight = static i => i.Id == "a" ? 0 : i.Id == "b" ? 2 : 1);
         Publish("a", "b");
@@ -74,9 +74,9 @@ public sealed class PickerTests : IDisposable
         Assert.Equal("a", picker.Pick()!.Id);
     }
 
-    /// <summary>Half a surrogate pair is JSON, and no text to .NET.</summary>
+    /// <summary>An unpaired surrogate is valid JSON, but .NET cannot read it as a string.</summary>
     [Fact]
-    public void A_weight_that_cannot_be_read_counts_as_1_and_hides_nobody()
+    public void An_unreadable_weight_counts_as_1()
     {
         using ServicePicker picker = Picker(PickStrategy.Weighted);
         Publish(WithPayload("a", """{"weight":"\ud800"}"""), Instance("b"));
@@ -85,7 +85,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Whom_Spring_Cloud_has_taken_out_of_service_is_not_called()
+    public void An_instance_that_Spring_Cloud_marks_out_of_service_is_not_picked()
     {
         using ServicePicker picker = Picker(PickStrategy.RoundRobin);
         Publish(WithStatus("out", "OUT_OF_SERVICE"), WithStatus("a", "UP"), WithStatus("b", "up"), WithStatus("c", ""), Instance("d"));
@@ -96,7 +96,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Keys_stay_where_they_are_when_another_instance_comes_or_goes()
+    public void Keys_keep_their_instance_when_another_instance_is_added_or_removed()
     {
         using ServicePicker picker = Picker(PickStrategy.ConsistentHash);
         string[] keys = [.. Enumerable.Range(0, 10_000).Select(static i => $"customer-{i}")];
@@ -111,12 +111,12 @@ public sealed class PickerTests : IDisposable
         Assert.All(keys.Index(), key => Assert.True(before[key.Index] == "c" || before[key.Index] == without[key.Index]));
         Assert.All(keys.Index(), key => Assert.True(with[key.Index] == "e" || before[key.Index] == with[key.Index]));
 
-        // Fixed for ever: every process must agree, whatever its version.
+        // The hash must never change, because processes of different versions have to agree on it.
         Assert.Equal(0x9eec2e60556af00eul, StableHash.Of("customer-7"));
     }
 
     [Fact]
-    public async Task Who_waits_gets_the_instance_of_the_key_too()
+    public async Task A_pick_that_waits_for_instances_still_honors_its_key()
     {
         using ServicePicker picker = Picker(PickStrategy.ConsistentHash);
         Task<ServiceInstance>[] waiting = [.. Enumerable.Range(0, 50).Select(i => picker.PickAsync($"customer-{i}").AsTask())];
@@ -128,7 +128,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void One_hot_key_does_not_drown_its_instance()
+    public void A_hot_key_spills_over_to_other_instances_at_the_load_bound()
     {
         using ServicePicker picker = Picker(PickStrategy.ConsistentHash);
         Publish("a", "b", "c", "d");
@@ -141,7 +141,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void What_failed_is_left_out_for_a_while_unless_all_have()
+    public void A_failed_instance_is_skipped_for_the_down_time_unless_all_have_failed()
     {
         using ServicePicker picker = Picker(PickStrategy.RoundRobin, static o => o.DownTime = TimeSpan.FromSeconds(30));
         Publish("a", "b");
@@ -157,7 +157,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Senseless_options_are_refused()
+    public void Invalid_options_are_rejected()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => Picker(PickStrategy.ConsistentHash, static o => o.LoadBound = 1));
         Assert.Throws<ArgumentOutOfRangeException>(() => Picker(PickStrategy.Random, static o => o.DownTime = TimeSpan.FromSeconds(-1)));
@@ -197,6 +197,6 @@ public sealed class PickerTests : IDisposable
     private void Publish(params ServiceInstance[] instances) => _lists.OnNext(new("s", instances, 0, Freshness.Live));
 }
 
-/// <summary>Payloads of these tests.</summary>
+/// <summary>The JSON metadata for these tests' payloads.</summary>
 [System.Text.Json.Serialization.JsonSerializable(typeof(Dictionary<string, string>))]
 internal sealed partial class WeightJson : System.Text.Json.Serialization.JsonSerializerContext;

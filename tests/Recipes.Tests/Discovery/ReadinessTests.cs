@@ -11,11 +11,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What health checks do to a registration when they misbehave.</summary>
+/// <summary>How failing health checks affect a service registration.</summary>
 public sealed class ReadinessTests
 {
     [Fact]
-    public async Task A_health_check_that_cannot_be_made_counts_as_not_ready_and_ends_nothing()
+    public async Task A_health_check_whose_factory_throws_deregisters_the_instance_until_it_recovers()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using var observer = Frozen.CreateClient(server.ConnectionString);
@@ -48,9 +48,9 @@ public sealed class ReadinessTests
             async () => (await directory.GetInstancesAsync("orders")).Count == count, $"{count} instances are listed");
     }
 
-    /// <summary>The usual order of a rollout: not ready, then asked to stop.</summary>
+    /// <summary>In a rollout, an instance usually becomes unready first and is stopped afterwards.</summary>
     [Fact]
-    public async Task An_instance_that_was_taken_off_the_list_a_moment_ago_still_drains_and_one_that_never_was_ready_says_why()
+    public async Task An_unready_instance_reports_the_reason_and_drains_for_the_remaining_delay_at_shutdown()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         bool ready = false;
@@ -87,9 +87,9 @@ public sealed class ReadinessTests
         await stopping.WaitAsync(Hang.Limit);
     }
 
-    /// <summary>As when a sink of the log is broken at the same time.</summary>
+    /// <summary>The logger throws while it reports the failed health check.</summary>
     [Fact]
-    public async Task Whatever_ends_the_checks_the_instance_is_withdrawn_at_the_end()
+    public async Task An_instance_is_deregistered_at_shutdown_even_if_its_readiness_loop_failed()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using var observer = Frozen.CreateClient(server.ConnectionString);
@@ -117,7 +117,7 @@ public sealed class ReadinessTests
         Assert.Empty(await directory.GetInstancesAsync("orders", TestContext.Current.CancellationToken));
     }
 
-    /// <summary>A log that cannot take errors of recipes.</summary>
+    /// <summary>A logger that throws when a recipe logs an error.</summary>
     private sealed class BrokenLog : ILoggerFactory, ILogger
     {
         public TaskCompletionSource Thrown { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

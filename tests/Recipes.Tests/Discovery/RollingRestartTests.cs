@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Five instances are restarted one after another under load, and no caller notices.</summary>
+/// <summary>Restarts five instances one after another under load. No request may fail.</summary>
 public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Instances = 5;
@@ -84,7 +84,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         Assert.Equal((Rounds + 1) * Instances, _answers.Count);
     }
 
-    /// <summary>Waits until an instance has been called: it is registered, and known to the callers.</summary>
+    /// <summary>Waits until an instance has served a request, which shows that the callers have discovered it.</summary>
     private Task AnsweredAsync(string instance) => RecipeWorld.UntilAsync(
         async () =>
         {
@@ -93,13 +93,15 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         },
         $"{instance} is called");
 
-    /// <summary>Waits until nobody can be on the way to an instance that was withdrawn. To last for so long is what the drain delay is for.</summary>
+    /// <summary>
+    /// Waits until no request can still be routed to a deregistered instance. In production, the drain delay covers this time.
+    /// </summary>
     private async Task ForgottenAsync(int port)
     {
         var directory = (NotedDirectory)_caller.GetRequiredService<IServiceDirectory>();
         await RecipeWorld.UntilAsync(() => Task.FromResult(!directory.Lists(port)), $"{port} is not listed any more");
 
-        // The call that was under way, and another one for whatever connection was being made for it.
+        // Waits for two calls per caller: the one in flight, and one more in case a connection was still being opened for it.
         int[] last = [.. _turns.Select(static turn => turn + 2)];
         await RecipeWorld.UntilAsync(
             () => Task.FromResult(Enumerable.Range(0, Callers).All(caller => Volatile.Read(ref _turns[caller]) >= last[caller])), "all call others");
@@ -128,7 +130,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         }
     }
 
-    /// <summary>The handler would pass over an instance that refuses: here that counts as a failure all the same.</summary>
+    /// <summary>
+    /// Records a refused connection as a failure, because the discovery handler would hide it by trying another instance.
+    /// </summary>
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Instances that speak TLS, called by the name of their service.</summary>
+/// <summary>Calls TLS instances by their service name.</summary>
 public sealed class SecureDiscoveryTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -47,7 +47,7 @@ public sealed class SecureDiscoveryTests
         request.CertificateExtensions.Add(names.Build());
     }
 
-    /// <summary>An instance that answers with the address by which it was called.</summary>
+    /// <summary>Starts an instance that responds with the scheme and host of the request.</summary>
     private static async Task<WebApplication> StartAsync(X509Certificate2 certificate)
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();

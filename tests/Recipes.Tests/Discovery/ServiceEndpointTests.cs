@@ -1,6 +1,6 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Which of the addresses a server listens on are advertised.</summary>
+/// <summary>Which of a web server's listening addresses are advertised.</summary>
 public sealed class ServiceEndpointTests
 {
     [Theory]
@@ -10,7 +10,7 @@ public sealed class ServiceEndpointTests
     [InlineData("10.0.0.1", 80, null, "http://localhost:8081", "http://10.0.0.1:80", "https://localhost:5001")]
     [InlineData("10.0.0.1", null, 443, "http://unix:/run/kestrel.sock", "http://pipe:/kestrel", "https://10.0.0.1")]
     [InlineData("fe80::1", 80, null, "http://[fe80::1]:80")]
-    public void Both_ports_of_one_host_that_others_can_reach_are_advertised(string address, int? port, int? sslPort, params string[] urls)
+    public void The_HTTP_and_HTTPS_ports_of_one_reachable_host_are_advertised(string address, int? port, int? sslPort, params string[] urls)
     {
         ServiceInstance instance = Describe(new(), urls);
 
@@ -29,7 +29,7 @@ public sealed class ServiceEndpointTests
     }
 
     [Fact]
-    public void What_is_set_wins_and_makes_loopback_an_address()
+    public void Configured_values_take_precedence_and_allow_loopback_URLs()
     {
         ServiceInstance instance = Describe(new() { Address = "here", SslPort = 1 }, "http://localhost:80", "https://localhost:443");
 
@@ -39,7 +39,7 @@ public sealed class ServiceEndpointTests
     [Theory]
     [InlineData("127.0.0.1", "http://127.0.0.1:80", "http://10.0.0.5:81")]
     [InlineData("10.0.0.5", "http://10.0.0.4:81", "http://10.0.0.5:80")]
-    public void The_port_is_one_that_is_open_at_the_address_that_was_set(string address, params string[] urls) =>
+    public void The_advertised_port_belongs_to_the_configured_address(string address, params string[] urls) =>
         Assert.Equal(80, Describe(new() { Address = address }, urls).Port);
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class ServiceEndpointTests
     [InlineData("port 0", "http://example:0")]
     [InlineData("Port", "http://unix:/run/kestrel.sock")]
     [InlineData("Port")]
-    public void What_no_caller_could_use_is_refused(string reason, params string[] urls)
+    public void URLs_that_no_caller_can_use_are_rejected(string reason, params string[] urls)
     {
         var refused = Assert.Throws<InvalidOperationException>(() => Describe(new(), urls));
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The bytes of Curator's x-discovery, both ways.</summary>
+/// <summary>Reads and writes the JSON format of Curator's x-discovery.</summary>
 public sealed class ServiceInstanceJsonTests
 {
     private const string Plain =
@@ -19,11 +19,11 @@ public sealed class ServiceInstanceJsonTests
     [InlineData(Plain)]
     [InlineData(Full)]
     [InlineData(Spring)]
-    public void What_Java_wrote_is_written_again_byte_for_byte(string json) =>
+    public void JSON_written_by_Java_round_trips_byte_for_byte(string json) =>
         Assert.Equal(json, Encoding.UTF8.GetString(ServiceInstanceJson.Write(Read(json))));
 
     [Fact]
-    public void An_instance_of_ours_is_written_as_Java_would()
+    public void An_instance_is_serialized_exactly_as_in_Java()
     {
         var instance = new ServiceInstance
         {
@@ -92,7 +92,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData("""{"serviceType":"dynamic"}""")]
     [InlineData("""{"registrationTimeUTC":9223372036854775807}""")]
     [InlineData("""{"uriSpec":[]}""")]
-    public void A_broken_entry_is_one_kind_of_error(string json) =>
+    public void Every_malformed_entry_throws_JsonException(string json) =>
         Assert.ThrowsAny<JsonException>(() => Read(json));
 
     [Theory]
@@ -102,7 +102,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData("""{"@class":"java.util.HashMap","k":"v"}""", "java.util.HashMap")]
     [InlineData("""{"@class":5}""", null)]
     [InlineData("""{"k":"v"}""", null)]
-    public void A_payload_is_kept_as_it_came_and_its_class_is_only_a_label(string payload, string? className)
+    public void A_payload_is_kept_verbatim_and_its_class_name_is_only_a_label(string payload, string? className)
     {
         ServiceInstance instance = Read($$"""{"payload":{{payload}}}""");
 
@@ -110,12 +110,12 @@ public sealed class ServiceInstanceJsonTests
         Assert.Equal(className, instance.Payload.ClassName);
     }
 
-    /// <summary>Any instance may register what it likes, and whoever reads all of them must not stumble over one.</summary>
+    /// <summary>Any instance can register any payload, so one invalid payload must not break a reader of all instances.</summary>
     [Theory]
     [InlineData("""{"Amount":5}""", 5)]
     [InlineData("""{"Amount":-1}""", null)]
     [InlineData("""{"Amount":"five"}""", null)]
-    public void A_payload_that_its_own_type_refuses_is_none(string payload, int? amount) =>
+    public void A_payload_that_its_type_rejects_is_read_as_null(string payload, int? amount) =>
         Assert.Equal(amount, Read($$"""{"payload":{{payload}}}""").Payload!.Read(Prices.Default.Stock)?.Amount);
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData("fd00:0:0:0:0:0:0:2%eth0", 80, null, null, "http://[fd00::2]/")]
     [InlineData("h", 8080, 8443, "{scheme}://{address}:{ssl-port}/{name}/{unknown}", "https://h:8443/svc/")]
     [InlineData("fe80::1%2", 1, null, "{scheme}://{address}:{port}", "http://[fe80::1]:1/")]
-    public void An_instance_becomes_an_address(string address, int port, int? sslPort, string? spec, string uri)
+    public void ToUri_builds_the_URI_from_the_address_ports_and_template(string address, int port, int? sslPort, string? spec, string uri)
     {
         var instance = new ServiceInstance
         {
@@ -146,7 +146,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData(8080, null, "http", "http://h:8080/")]
     [InlineData(8080, null, "https", null)]
     [InlineData(null, 8443, "http", null)]
-    public void A_scheme_has_its_own_port(int? port, int? sslPort, string scheme, string? uri)
+    public void ToUri_uses_the_port_of_the_requested_scheme(int? port, int? sslPort, string scheme, string? uri)
     {
         var instance = new ServiceInstance { Name = "svc", Id = "i", Address = "h", Port = port, SslPort = sslPort };
 
@@ -154,12 +154,14 @@ public sealed class ServiceInstanceJsonTests
     }
 
     [Fact]
-    public void Braces_are_written_by_their_names() =>
+    public void Bracket_variables_in_a_template_produce_literal_braces() =>
         Assert.Equal("{x}", UriSpec.Parse("{[}x{]}").Build(new() { Name = "n", Id = "i" }));
 
-    /// <summary>Whoever reads one and registers it anew would leave a znode that goes with nobody.</summary>
+    /// <summary>
+    /// Registering an instance of this type, for example one read from the directory, would leave a znode that is never deleted.
+    /// </summary>
     [Fact]
-    public async Task An_instance_of_the_sequential_type_is_read_but_never_registered()
+    public async Task Registering_an_instance_of_the_sequential_type_is_rejected()
     {
         await using var world = new FakeWorld();
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Three of our servers and clients of all of them; what the servers said is shown with the test.</summary>
+/// <summary>An embedded ensemble of three servers and its clients. The servers' logs are written to the test output.</summary>
 internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
 {
     private readonly List<CoordinationClient> _clients = [];
@@ -26,7 +26,7 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
 
     public override async Task<ICoordinationClient> ConnectAsync() => await ConnectAsync(null);
 
-    /// <param name="member">The only server it knows; null for all.</param>
+    /// <param name="member">The only server in the client's connection string, or null for all servers.</param>
     public async Task<CoordinationClient> ConnectAsync(EmbeddedMember? member)
     {
         await StartAsync();
@@ -37,7 +37,7 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
         return client;
     }
 
-    /// <summary>A client that knows all servers, connected to the one that leads.</summary>
+    /// <summary>Creates a client with all servers in its connection string, and makes its current server the leader.</summary>
     public async Task<CoordinationClient> ConnectToLeaderAsync()
     {
         CoordinationClient client = await ConnectAsync(null);
@@ -46,7 +46,7 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
         return client;
     }
 
-    /// <summary>Kills whoever leads and waits for the next one.</summary>
+    /// <summary>Kills the leader, waits for a new one, and returns the killed member.</summary>
     public async Task<EmbeddedMember> KillLeaderAsync()
     {
         EmbeddedMember leader = await Ensemble.WaitForLeaderAsync(Cancellation);

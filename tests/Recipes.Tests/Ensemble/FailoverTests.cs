@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What an application notices when the leader of its ensemble dies or is cut off: as little as the protocol allows.</summary>
+/// <summary>What an application observes when the ensemble's leader is killed or partitioned.</summary>
 public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Path = "/failover";
@@ -67,7 +67,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_of_a_server_that_dies_hears_Suspended_then_Resynced_with_what_it_missed()
+    public async Task An_observer_whose_server_dies_receives_Suspended_then_Resynced_with_the_missed_change()
     {
         CoordinationClient client = await _world.ConnectToLeaderAsync();
         await client.CreateAsync(Path, "before"u8.ToArray(), cancellationToken: Cancellation);
@@ -86,7 +86,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         });
         await first.Task.WaitAsync(Hang.Limit, Cancellation);
 
-        // Changed by the others while this client is without a server.
+        // Another client changes the znode through a surviving server.
         EmbeddedMember[] others = [.. _world.Ensemble.Members.Where(member => member != _world.Ensemble.Leader)];
         await _world.KillLeaderAsync();
         CoordinationClient writer = await _world.ConnectAsync(others[0]);
@@ -106,7 +106,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         List<CoordinationClient> clients = [];
         for (int i = 0; i < 9; i++)
         {
-            // A third of them at home on each server, and able to go elsewhere.
+            // Each client knows all servers, so it can move when its own server dies.
             clients.Add(await _world.ConnectAsync(null));
             await clients[i].CreateAsync($"{Path}-{i}", options: new() { Kind = CreateKind.Ephemeral }, cancellationToken: Cancellation);
         }
@@ -133,7 +133,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leader_that_is_cut_off_loses_its_clients_and_nothing_that_was_acknowledged()
+    public async Task A_partitioned_leader_loses_its_clients_but_no_acknowledged_write()
     {
         CoordinationClient home = await _world.ConnectToLeaderAsync();
         await home.CreateAsync(Path, cancellationToken: Cancellation);
@@ -148,7 +148,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         await _world.Ensemble.WaitAsync(
             all => all.Leader is { } next && next.Epoch > epoch && leader.State == EmbeddedMemberState.Looking, Cancellation).AsTask().WaitAsync(Hang.Limit);
 
-        // Nobody is served there any more: a read has no server until the links are healed.
+        // The partitioned server serves no clients, so this read waits until the partition heals.
         Task<Znode?> read = stranded.TryGetAsync(Path, Cancellation).AsTask();
         await home.ConnectAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
         Znode marker = await home.CreateAsync("/majority", default, new() { SurviveLostReply = true }, Cancellation);
@@ -177,7 +177,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         return (await client.GetChildrenAsync("/", Cancellation)).Names.Count(static name => name.StartsWith("failover-", StringComparison.Ordinal));
     }
 
-    /// <summary>Creates znodes one after the other; the names of those that were acknowledged.</summary>
+    /// <summary>Creates znodes sequentially until cancelled, and returns the names of the acknowledged ones.</summary>
     private static async Task<List<string>> WriteAsync(CoordinationClient client, CancellationToken cancellationToken)
     {
         List<string> names = [];
@@ -190,7 +190,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
             }
             catch (Exception e) when (e is OutcomeUnknownException or ConnectionUnavailableException or OperationCanceledException)
             {
-                // It may be there or not.
+                // The create may or may not have been applied.
             }
         }
 

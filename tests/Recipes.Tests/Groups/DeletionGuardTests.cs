@@ -3,7 +3,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a stream of views cannot show: a znode that was there for a moment.</summary>
+/// <summary>The guard detects the deletion of a short-lived znode, which a stream of views can miss.</summary>
 public sealed class DeletionGuardTests
 {
     [Theory]
@@ -11,13 +11,13 @@ public sealed class DeletionGuardTests
     [InlineData(typeof(SessionLostException), true)]
     [InlineData(typeof(ObjectDisposedException), false)]
     [InlineData(typeof(OperationCanceledException), false)]
-    public async Task It_tells_of_the_znode_s_end_and_of_the_session_s_and_of_nothing_else(Type? end, bool tells)
+    public async Task The_guard_fires_only_on_deletion_or_session_loss(Type? end, bool tells)
     {
         Task waiting = end is null
             ? Task.CompletedTask
             : Task.FromException(end == typeof(SessionLostException) ? new SessionLostException("over", "/node") : (Exception)Activator.CreateInstance(end, "over")!);
         ICoordinationClient client = Substitute.For<ICoordinationClient>();
-#pragma warning disable CA2012 // The substitute notes the call; nobody awaits its result.
+#pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
         client.WaitUntilDeletedAsync("/node", Arg.Any<CancellationToken>()).Returns(new ValueTask(waiting));
 #pragma warning restore CA2012
         int told = 0;

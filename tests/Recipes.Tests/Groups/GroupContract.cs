@@ -6,14 +6,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What groups and persistent nodes promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of groups and persistent nodes, tested against every kind of server.</summary>
 public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/groups/workers";
 
     [Fact]
-    public async Task Members_see_each_other_come_change_and_go()
+    public async Task Members_see_each_other_join_change_and_leave()
     {
         IGroup group = _two.CreateGroup(Path);
         Assert.Empty(await group.GetMembersAsync());
@@ -45,7 +44,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task A_member_comes_back_with_the_next_session_and_when_somebody_deletes_or_overwrites_it()
+    public async Task A_member_is_restored_after_session_expiry_overwrite_or_deletion()
     {
         await using IPersistentNode one = _one.CreateGroup(Path).Join("one", "v1"u8.ToArray());
         await one.WaitUntilPresentAsync();
@@ -67,7 +66,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_id_that_is_taken_is_waited_for_and_never_taken_away(bool byTheSameClient)
+    public async Task Joining_with_an_id_in_use_waits_until_its_owner_leaves(bool byTheSameClient)
     {
         IPersistentNode first = _one.CreateGroup(Path).Join("same", "first"u8.ToArray());
         await first.WaitUntilPresentAsync();
@@ -83,7 +82,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task A_node_that_waits_for_another_leaves_that_one_alone_when_it_is_disposed()
+    public async Task Disposing_a_waiting_node_does_not_delete_the_owners_znode()
     {
         await using IPersistentNode first = _one.CreateGroup(Path).Join("same");
         await first.WaitUntilPresentAsync();
@@ -97,7 +96,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task A_node_that_is_not_ephemeral_outlives_the_session_and_goes_on_disposal()
+    public async Task A_non_ephemeral_node_outlives_the_session_and_is_deleted_on_disposal()
     {
         IPersistentNode node = _one.KeepNode("/kept/node", "here"u8.ToArray(), new() { Ephemeral = false });
         await node.WaitUntilPresentAsync();
@@ -113,7 +112,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task A_node_that_is_not_ephemeral_belongs_to_who_created_it()
+    public async Task A_non_ephemeral_node_is_changed_and_deleted_only_by_its_creator()
     {
         IPersistentNode first = _one.KeepNode("/kept/once", "first"u8.ToArray(), new() { Ephemeral = false });
         await first.WaitUntilPresentAsync();
@@ -129,7 +128,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task When_the_client_is_disposed_nobody_waits_for_ever()
+    public async Task Disposing_the_client_fails_pending_waits_and_writes()
     {
         await using IPersistentNode first = _two.CreateGroup(Path).Join("same");
         await first.WaitUntilPresentAsync();

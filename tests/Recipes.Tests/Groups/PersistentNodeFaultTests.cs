@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Every step of a persistent node's life fails, loses its session or is cut short in turn.</summary>
+/// <summary>Injects a failure, a session loss or a disposal at each step of a persistent node's life.</summary>
 public sealed class PersistentNodeFaultTests : IAsyncDisposable
 {
     private static readonly ZnodePath Path = "/kept/faults";
@@ -22,7 +22,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData("get", false)]
     [InlineData("create", false)]
     [InlineData("create", true)]
-    public async Task The_end_of_the_session_at_each_step_ends_in_a_node_of_the_new_one(string at, bool afterwards)
+    public async Task Session_expiry_at_any_step_recreates_the_node_in_the_new_session(string at, bool afterwards)
     {
         FakeClient client = _world.NewClient();
         bool done = false;
@@ -77,7 +77,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_node_that_is_not_ephemeral_is_known_again_after_a_lost_reply()
+    public async Task A_non_ephemeral_node_recognizes_its_znode_after_a_lost_reply()
     {
         FakeClient client = _world.NewClient();
         client.After = static (step, path, _) => step == "create"
@@ -91,9 +91,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Null(_world.Tree.Find(Path));
     }
 
-    /// <summary>As a host does that stops while the servers are away for a moment: the node first, then the client.</summary>
+    /// <summary>Imitates a host that stops during a short outage: it disposes the node first and then the client.</summary>
     [Fact]
-    public async Task A_node_that_is_not_ephemeral_goes_though_it_is_disposed_while_there_is_no_session()
+    public async Task A_non_ephemeral_node_disposed_without_a_session_is_still_deleted()
     {
         // The dispose waits for one session timeout in real time.
         await using EmbeddedServer server = await Frozen.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
@@ -118,7 +118,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lost_reply_makes_no_second_node()
+    public async Task A_lost_reply_does_not_create_a_second_node()
     {
         FakeClient client = _world.NewClient();
         int creates = 0;
@@ -133,11 +133,11 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Equal(client.Session.Id, _world.Tree.Find(Path)!.Stat.EphemeralOwner);
     }
 
-    /// <summary>What the servers do not take, because it is too large for example, costs the connection that others use each time.</summary>
+    /// <summary>Each attempt at a write that the server drops, such as an oversized one, breaks the shared connection.</summary>
     [Theory]
     [InlineData("create")]
     [InlineData("set")]
-    public async Task A_write_that_never_gets_a_reply_is_told_and_not_tried_without_end(string write)
+    public async Task A_write_that_never_gets_a_reply_is_reported_and_retried_only_after_a_delay(string write)
     {
         FakeClient client = _world.NewClient();
         var time = new ObservedTimeProvider();
@@ -162,11 +162,11 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => setting.IsCompletedSuccessfully, "the node has its data");
     }
 
-    /// <summary>Either this client refuses it, or it believes that the server takes more than it does.</summary>
+    /// <summary>Either the client rejects the data, or its limit is higher than the server's and the server disconnects.</summary>
     [Theory]
     [InlineData(JuteReader.DefaultMaxBuffer, ErrorCode.BadArguments, 1)]
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
-    public async Task Data_that_no_server_takes_is_told_and_others_keep_their_connection(int limit, ErrorCode told, int connections)
+    public async Task Oversized_data_is_reported_without_repeatedly_breaking_the_connection(int limit, ErrorCode told, int connections)
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -179,15 +179,15 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.InRange(proxy.AcceptedConnections, 1, connections);
     }
 
-    /// <summary>The path is no other handle's before: its node would be deleted.</summary>
+    /// <summary>The path stays reserved until the removal succeeds, because the removal would delete the next handle's znode.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_removal_that_the_servers_refuse_for_now_keeps_nobody_waiting_but_the_next_handle(bool ephemeral)
+    public async Task A_removal_that_the_servers_temporarily_reject_blocks_the_next_handle_but_not_disposal(bool ephemeral)
     {
         FakeClient client = _world.NewClient();
 
-        // Its time stands still: whoever waited for some of it would do so for good.
+        // The node's clock never advances, so a disposal that waited for a delay would hang.
         await using var node = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, new FakeTimeProvider()), Path, default, new() { Ephemeral = ephemeral });
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
@@ -203,9 +203,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Null(_world.Tree.Find(Path));
     }
 
-    /// <summary>As when a host disposes a registration while no server answers, and registers anew.</summary>
+    /// <summary>Imitates a host that disposes a registration during an outage and then registers again.</summary>
     [Fact]
-    public async Task A_removal_that_comes_late_leaves_the_next_handle_s_node_alone()
+    public async Task A_delayed_removal_does_not_delete_the_next_handles_znode()
     {
         FakeClient client = _world.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());

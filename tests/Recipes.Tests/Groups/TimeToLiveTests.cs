@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A znode with a time to live outlives its process, and not for ever.</summary>
+/// <summary>A persistent node with a time to live outlives its process until that time has passed.</summary>
 public sealed class TimeToLiveTests
 {
     private const string Path = "/kept/ttl";
@@ -17,7 +17,7 @@ public sealed class TimeToLiveTests
     private static readonly PersistentNodeOptions Options = new() { TimeToLive = TimeSpan.FromHours(1) };
 
     [Fact]
-    public async Task The_next_process_goes_on_with_the_one_that_is_there()
+    public async Task The_next_process_adopts_the_existing_znode()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: true);
         await using var one = Frozen.CreateClient(server.ConnectionString);
@@ -36,7 +36,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task Nobody_keeping_it_the_server_deletes_it()
+    public async Task The_server_deletes_a_znode_that_is_no_longer_refreshed()
     {
         var time = new FakeTimeProvider();
         await using EmbeddedServer server = await StartAsync(extendedTypes: true, time);
@@ -52,7 +52,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task It_is_kept_by_a_child_twice_within_its_time()
+    public async Task The_znode_is_refreshed_through_a_child_twice_per_time_to_live()
     {
         await using var world = new FakeWorld();
         var time = new ObservedTimeProvider();
@@ -71,7 +71,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task Two_that_keep_it_do_not_fight_over_its_data()
+    public async Task Two_handles_for_one_znode_do_not_restore_their_data_over_each_other()
     {
         await using var world = new FakeWorld();
         await using IPersistentNode first = world.NewClient().KeepNode(Path, "first"u8.ToArray(), Options);
@@ -89,7 +89,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task A_server_without_extended_types_is_told_by_the_status()
+    public async Task The_status_reports_a_server_without_extended_types()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: false);
         await using var client = Frozen.CreateClient(server.ConnectionString);

@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>How elected services hand over: the body is asked first, gets its time, and the successor begins at its end.</summary>
+/// <summary>
+/// In a handover, the elected service is asked to finish and gets a grace period. Its successor leads as soon as it finishes.
+/// </summary>
 public sealed class HandoverTests
 {
     internal const string Path = "/leaders/handover";
@@ -15,7 +17,7 @@ public sealed class HandoverTests
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task Asked_to_hand_over_a_body_ends_by_itself_and_the_successor_leads_at_once()
+    public async Task A_service_that_finishes_on_request_hands_over_without_waiting_for_the_grace_period()
     {
         await using var world = new FakeWorld();
         var time = new ObservedTimeProvider();
@@ -37,7 +39,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_body_that_goes_on_is_stopped_when_its_grace_is_over()
+    public async Task A_service_that_keeps_running_is_stopped_after_the_grace_period()
     {
         await using var world = new FakeWorld();
         var time = new ObservedTimeProvider();
@@ -62,7 +64,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task Without_a_grace_the_end_of_the_host_stops_the_body_and_a_lost_term_always_does()
+    public async Task A_service_is_stopped_at_once_by_a_lost_term_or_by_shutdown_without_a_grace_period()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -85,7 +87,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task Disposed_without_being_stopped_a_service_resigns_when_its_body_has_ended()
+    public async Task A_service_disposed_without_being_stopped_resigns_after_its_work_ends()
     {
         await using var world = new FakeWorld();
         var time = new ObservedTimeProvider();
@@ -115,7 +117,7 @@ public sealed class HandoverTests
         return worker;
     }
 
-    /// <summary>Leads until it is told to finish or stopped, whatever it is asked for.</summary>
+    /// <summary>Leads until the test finishes it or its stopping token is cancelled. It ignores handover requests.</summary>
     internal sealed class Worker : ElectedBackgroundService
     {
         private readonly ConcurrentQueue<(LeaderTerm, CancellationToken)> _terms = new();

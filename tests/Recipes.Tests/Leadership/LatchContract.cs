@@ -4,8 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a leader latch promises, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of a leader latch, tested against every kind of server.</summary>
 public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/leaders/contract";
@@ -45,7 +44,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task The_end_of_the_session_ends_the_term_before_the_next_one_begins()
+    public async Task Session_expiry_ends_the_term_and_elects_the_next_participant()
     {
         await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, "ada");
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
@@ -80,7 +79,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task Terms_go_on_after_a_lost_session()
+    public async Task Terms_continue_after_a_lost_session()
     {
         await using ILeaderLatch latch = _one.CreateLeaderLatch(Path);
         await using IAsyncEnumerator<LeaderTerm> terms = latch.TermsAsync().GetAsyncEnumerator();
@@ -131,7 +130,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task The_selectors_layout_is_that_of_a_lock_and_an_election_of_its_own()
+    public async Task The_selector_layout_uses_lock_znodes_and_is_independent_of_the_latch_layout()
     {
         await using ILeaderLatch selector = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { ParticipantId = "ada", Layout = ElectionLayout.Selector });
         await using ILeaderLatch latch = _two.CreateLeaderLatch(Path, "bob");
@@ -145,7 +144,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task The_longest_term_and_a_request_ask_the_leader_to_hand_over()
+    public async Task The_maximum_term_or_a_handover_request_asks_the_leader_to_resign()
     {
         await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { MaximumTerm = TimeSpan.FromMilliseconds(50) });
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Disposing a latch at the very moment of winning.</summary>
+/// <summary>Races the disposal of a latch against its winning the election.</summary>
 public sealed class LatchDisposeTests : IAsyncDisposable
 {
     private const string Path = "/leaders/dispose";
@@ -13,7 +13,7 @@ public sealed class LatchDisposeTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _world.DisposeAsync();
 
     [Fact]
-    public async Task Nobody_leads_when_dispose_returns()
+    public async Task A_latch_does_not_lead_after_dispose_returns()
     {
         FakeClient client = _world.NewClient();
         for (int round = 0; round < 300; round++)
@@ -35,7 +35,7 @@ public sealed class LatchDisposeTests : IAsyncDisposable
             }
             catch (ObjectDisposedException)
             {
-                // The latch was faster.
+                // The latch was disposed before it won.
             }
         }
 

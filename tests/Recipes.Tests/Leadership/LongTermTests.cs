@@ -9,7 +9,7 @@ public sealed class LongTermTests
     private static readonly TimeSpan TooLong = TimeSpan.FromDays(50);
 
     [Fact]
-    public async Task A_longest_term_that_no_timer_can_measure_is_refused_at_once()
+    public async Task Durations_beyond_the_timer_limit_are_rejected()
     {
         await using var world = new FakeWorld();
 
@@ -19,7 +19,7 @@ public sealed class LongTermTests
     }
 
     [Fact]
-    public async Task A_term_that_cannot_begin_keeps_nobody_from_leading()
+    public async Task A_term_that_fails_to_start_does_not_block_other_participants()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();

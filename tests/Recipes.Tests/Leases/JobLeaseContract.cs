@@ -2,14 +2,13 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What leases of jobs promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of job leases, tested against every kind of server.</summary>
 public abstract class JobLeaseContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/jobs/report";
 
     [Fact]
-    public async Task One_runs_the_job_and_after_it_is_done_nobody_does_for_a_while()
+    public async Task A_job_runs_on_one_client_and_not_again_within_its_interval()
     {
         IJobLease ours = _one.CreateJobLease(Path);
         IJobLease theirs = _two.CreateJobLease(Path);
@@ -29,7 +28,7 @@ public abstract class JobLeaseContract(RecipeWorld world) : RecipeContract(world
     }
 
     [Fact]
-    public async Task A_run_that_failed_or_died_is_made_up_for_at_once()
+    public async Task A_job_can_run_again_at_once_after_a_failed_run_or_a_lost_session()
     {
         IJobLease ours = _one.CreateJobLease(Path);
         IJobLease theirs = _two.CreateJobLease(Path);

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A job that was noted as done was done, whatever becomes of the reply.</summary>
+/// <summary>A job's completion is reported correctly even if the reply is lost.</summary>
 public sealed class JobLeaseFaultTests : IAsyncDisposable
 {
     private const string Path = "/jobs/faults";
@@ -16,7 +16,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_lost_reply_and_the_end_of_the_session_leave_the_truth(bool isNoted)
+    public async Task Completion_reports_the_true_outcome_after_a_lost_reply_and_session_expiry(bool isNoted)
     {
         FakeClient client = _world.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -30,7 +30,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_lost_reply_an_outage_is_waited_out()
+    public async Task Completion_retries_through_an_outage_after_a_lost_reply()
     {
         FakeClient client = _world.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -47,7 +47,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_outage_that_outlasts_the_session_leaves_it_open()
+    public async Task Completion_is_unknown_if_an_outage_outlasts_the_session()
     {
         FakeClient client = _world.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -61,9 +61,9 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await run!.CompleteAsync());
     }
 
-    /// <summary>Who hands over the options of his other locks gets a lease as well, whatever names those have.</summary>
+    /// <summary>Callers may pass the options of their other locks, so a job lease must accept any contender naming.</summary>
     [Fact]
-    public async Task A_run_is_held_as_the_options_say()
+    public async Task A_run_uses_the_identity_and_hold_policy_of_its_lock_options()
     {
         FakeClient client = _world.NewClient();
         var options = new LockOptions { Identity = "auditor", Policy = HoldPolicy.Standard, Naming = ContenderNaming.Medallion };
@@ -77,7 +77,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
         await RecipeWorld.UntilCancelledAsync(run.HandleLostToken);
     }
 
-    /// <summary>Does something before or after the next transaction takes effect.</summary>
+    /// <summary>Runs an action once, before or after the next transaction takes effect.</summary>
     private static void Once(FakeClient client, bool after, Action act)
     {
         Task Hook(string step, ZnodePath path, CancellationToken cancellationToken)

@@ -5,7 +5,9 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A contender whose name is a number alone: nobody is taken for it, and nothing of it stays behind.</summary>
+/// <summary>
+/// Medallion-style contenders have no unique prefix. The lock must still identify its own znode and never leave it behind.
+/// </summary>
 public sealed class BareContenderTests
 {
     private const string Path = "/locks/bare";
@@ -13,7 +15,7 @@ public sealed class BareContenderTests
     private static readonly LockOptions Options = new() { Naming = ContenderNaming.Medallion };
 
     [Fact]
-    public async Task None_stays_behind_in_a_session_that_is_handed_over()
+    public async Task A_failed_attempt_leaves_no_znode_in_a_detached_session()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using var holder = Frozen.CreateClient(server.ConnectionString);
@@ -29,7 +31,7 @@ public sealed class BareContenderTests
     [Theory]
     [InlineData(ContenderNaming.Medallion)]
     [InlineData(ContenderNaming.Curator)]
-    public async Task It_is_found_among_others_of_its_session_though_somebody_has_asked_it_to_release(ContenderNaming ofWhoAsks)
+    public async Task A_lost_create_reply_is_recovered_after_a_request_to_release(ContenderNaming ofWhoAsks)
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -51,7 +53,7 @@ public sealed class BareContenderTests
     }
 
     [Fact]
-    public async Task A_refused_read_does_not_end_the_watch_over_a_hold()
+    public async Task A_lost_lock_is_still_detected_after_a_throttled_read()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -68,7 +70,7 @@ public sealed class BareContenderTests
     }
 
     [Fact]
-    public async Task A_release_that_the_servers_refuse_for_now_keeps_nobody_waiting_and_goes_on()
+    public async Task A_release_rejected_for_a_full_disk_returns_and_retries_in_the_background()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -79,18 +81,18 @@ public sealed class BareContenderTests
 
         Assert.Single(world.Tree.Children(Path));
 
-        // Who takes the session over could not delete it: the session is not handed over before.
+        // The session must not be handed over yet, because the next process would not delete this znode.
         Assert.NotEqual(0, client.Holds);
         client.Before = null;
         await RecipeWorld.UntilChildrenAsync(client, Path, 0);
         await RecipeWorld.UntilAsync(() => Task.FromResult(client.Holds == 0), "nothing needs the session any more");
     }
 
-    /// <summary>Whoever waits through an outage tries again and again, and every search would meet the servers when they are back.</summary>
+    /// <summary>Waiters retry repeatedly during an outage. A search for each attempt would flood the servers when they return.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task One_whose_create_was_never_sent_or_was_refused_is_not_searched_for(bool isRefused)
+    public async Task A_create_that_was_not_sent_or_was_rejected_starts_no_search(bool isRefused)
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -100,7 +102,7 @@ public sealed class BareContenderTests
 
         await Assert.ThrowsAnyAsync<CoordinationException>(async () => await client.CreateLock(Path, Options).AcquireAsync());
 
-        // A search would hold the session until it is answered.
+        // A pending search would hold the session.
         Assert.Equal(0, client.Holds);
     }
 

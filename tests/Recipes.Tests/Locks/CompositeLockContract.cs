@@ -4,14 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What several locks held as one promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of composite locks, tested against every kind of server.</summary>
 public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(world)
 {
     private static readonly ZnodePath[] Paths = ["/locks/composite/b", "/locks/composite/a", "/locks/composite/c"];
 
     [Fact]
-    public async Task It_holds_every_lock_with_a_token_of_its_own_in_the_order_of_the_names()
+    public async Task Locks_are_acquired_in_sorted_order_and_each_has_its_own_fencing_token()
     {
         await using IDistributedCompositeLockHandle handle = await _one.CreateCompositeLock(Paths).AcquireAsync();
 
@@ -25,7 +24,7 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
     }
 
     [Fact]
-    public async Task If_one_lock_is_not_to_be_had_none_is_held()
+    public async Task No_lock_is_held_if_one_of_them_is_unavailable()
     {
         await using IDistributedLockHandle rival = await _two.CreateLock(Paths[2]).AcquireAsync();
 

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A crowd at one lock while connections break, sessions end, holders give up and others lose patience.</summary>
+/// <summary>Many contenders share one lock while connections break, sessions expire and waits are cancelled.</summary>
 public sealed class CrowdTests
 {
     private const string Path = "/locks/crowd";
@@ -19,7 +19,7 @@ public sealed class CrowdTests
     private volatile bool _sessionsEnd;
 
     [Fact]
-    public async Task A_crowd_under_faults_never_overlaps_ends_and_leaves_nothing()
+    public async Task Contenders_under_faults_never_overlap_and_leave_no_znode()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await Frozen.StartServerAsync();
@@ -37,12 +37,13 @@ public sealed class CrowdTests
         var random = new Random(99);
         for (int fault = 0; fault < Faults; fault++)
         {
-            // First only connections break, and nothing may overlap; then an administrator ends sessions, which holders learn too late.
+            // In the first half only connections break, so holders must never overlap. In the second half sessions also expire, which a
+            // holder notices too late.
             _sessionsEnd = fault >= Faults / 2;
             int holds = Volatile.Read(ref _holds);
             await Task.Delay(random.Next(50, 200), cancellation);
 
-            // Every other fault may strike during the recovery from the one before it.
+            // Only every other fault waits for recovery, so the rest can hit a recovery in progress.
             if (fault % 2 == 0)
                 await RecipeWorld.UntilAsync(() => Task.FromResult(Volatile.Read(ref _holds) >= holds + 2), "the lock is acquired again");
             if (_sessionsEnd && random.Next(2) == 0)
@@ -55,7 +56,7 @@ public sealed class CrowdTests
         await Task.WhenAll(crowd).WaitAsync(Hang.Limit, cancellation);
         Assert.True(_holds > 10, $"only {_holds} holds");
 
-        // Whoever was in the queue has left it, without the help of a session's end.
+        // The sessions are still open, so this shows that every contender deleted its own znode.
         await RecipeWorld.UntilChildrenAsync(clients[0], Path, 0);
         foreach (CoordinationClient client in clients)
             await client.DisposeAsync().AsTask().WaitAsync(Hang.Limit, cancellation);
@@ -79,19 +80,19 @@ public sealed class CrowdTests
             }
             catch (Exception e) when (e is OperationCanceledException or CoordinationException)
             {
-                // Out of patience, or a fault that the recipe passes on.
+                // The wait was cancelled, or the recipe reported a fault.
             }
         }
     }
 
-    /// <summary>The guarded resource: tokens only rise, and while one is in, no higher one comes.</summary>
+    /// <summary>The protected resource. Fencing tokens must increase, and no higher token may enter while a holder is inside.</summary>
     private async Task GuardedAsync(IDistributedLockHandle handle, int milliseconds)
     {
         bool strict;
         long token = handle.FencingToken;
         lock (_gate)
         {
-            // Read in here: else sessions may begin to end, and somebody come in, before this holder's turn.
+            // Read under the lock. Otherwise sessions could start expiring and another holder could enter before this check.
             strict = !_sessionsEnd;
             _holds++;
             Assert.True(token != _highest, "one hold was given twice");

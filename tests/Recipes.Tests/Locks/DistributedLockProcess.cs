@@ -3,20 +3,19 @@ using Coordination.Client;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// A contender as a process with DistributedLock.ZooKeeper 1.0 makes it: an empty znode with a bare number, below parents that stay until
-/// somebody's release leaves them empty. It counts only names that begin like its own.
+/// Imitates a contender of DistributedLock.ZooKeeper 1.0: an empty sequential znode with no unique prefix. Its parent is persistent and is
+/// deleted by a release that leaves it empty. It counts only siblings with a known prefix.
 /// </summary>
-/// <param name="client">Its connection.</param>
-/// <param name="path">The lock.</param>
-/// <param name="kind">What stands before the number.</param>
-/// <param name="blockedBy">What keeps it waiting when it stands ahead.</param>
+/// <param name="client">The client that sends its requests.</param>
+/// <param name="path">The path of the lock.</param>
+/// <param name="kind">The prefix before the sequence number.</param>
+/// <param name="blockedBy">The prefixes of earlier contenders that block it.</param>
 internal sealed class DistributedLockProcess(ICoordinationClient client, string path, string kind = "lock-", params string[] blockedBy)
 {
     private readonly string[] _blockedBy = blockedBy.Length == 0 ? [kind] : blockedBy;
     private string? _name;
 
-    /// <summary>Takes its place in the queue.</summary>
-    /// <returns>Whether it holds at once.</returns>
+    /// <summary>Creates the contender's znode, and returns whether it holds the lock immediately.</summary>
     public async Task<bool> EnterAsync()
     {
         if (await client.ExistsAsync(path) is null)
@@ -25,14 +24,12 @@ internal sealed class DistributedLockProcess(ICoordinationClient client, string 
         return await HoldsAsync();
     }
 
-    /// <summary>Looks at the queue.</summary>
-    /// <returns>Whether nobody whom it knows stands ahead.</returns>
+    /// <summary>Returns whether no earlier contender with a known prefix exists.</summary>
     public async Task<bool> HoldsAsync() => !(await client.GetChildrenAsync(path)).Names.Any(name =>
         Array.Exists(_blockedBy, known => name.StartsWith(known, StringComparison.Ordinal) && name.Length == known.Length + 10)
         && string.CompareOrdinal(name[^10..], _name![^10..]) < 0);
 
-    /// <summary>Releases, and deletes the parent if that is possible.</summary>
-    /// <returns>A task.</returns>
+    /// <summary>Releases the lock, and deletes the parent if it is empty.</summary>
     public async Task LeaveAsync()
     {
         await client.DeleteAsync($"{path}/{_name}");
@@ -42,7 +39,7 @@ internal sealed class DistributedLockProcess(ICoordinationClient client, string 
         }
         catch (CoordinationException)
         {
-            // Somebody else is in the queue.
+            // The parent still has other contenders.
         }
     }
 }

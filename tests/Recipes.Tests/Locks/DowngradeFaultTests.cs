@@ -2,14 +2,17 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What comes while a writer becomes a reader.</summary>
+/// <summary>Events that race with the downgrade of a write lock.</summary>
 public sealed class DowngradeFaultTests
 {
     private const string Path = "/locks/downgrade";
 
-    /// <summary>The reader stands already, and the writer's znode still: who has seen only that one writes to it, and nobody reads that.</summary>
+    /// <summary>
+    /// The reader's and the writer's znodes both exist. A requester that listed only the writer's znode writes to that one, which the
+    /// holder no longer watches.
+    /// </summary>
     [Fact]
-    public async Task A_request_to_release_that_meets_the_writers_znode_too_late_is_heard_by_the_reader()
+    public async Task A_request_to_release_written_to_the_old_writer_znode_reaches_the_reader()
     {
         await using var world = new FakeWorld();
         FakeClient holder = world.NewClient();

@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>However many wait for a lock, its release is news for one of them.</summary>
+/// <summary>A release notifies only one waiter, however many there are.</summary>
 public sealed class HerdTests(ITestOutputHelper output)
 {
     private const string Path = "/locks/herd";
@@ -26,7 +26,7 @@ public sealed class HerdTests(ITestOutputHelper output)
         var clients = new CoordinationClient[Contenders];
         for (int i = 0; i < Contenders; i++)
         {
-            // One after another, so that the number of a connection is that of its client.
+            // The clients connect sequentially, so that each connection's number identifies its client.
             clients[i] = Frozen.CreateClient(proxy.ConnectionString);
             await clients[i].ConnectAsync(Cancellation);
         }
@@ -38,7 +38,7 @@ public sealed class HerdTests(ITestOutputHelper output)
             using var news = new SemaphoreSlim(0);
             Task[] all = [.. clients.Select((client, i) => AcquireAsync(client, i + 1))];
 
-            // Everybody watches somebody: the holder its own znode, the others whoever is ahead.
+            // Each client has one watch: the holder on its own znode, and each waiter on its predecessor.
             await Eventually.HoldsAsync(
                 async () => await CountWatchesAsync(port) >= Contenders, Hang.Limit, () => "not everybody waits", Cancellation);
             _events.Clear();
@@ -50,7 +50,7 @@ public sealed class HerdTests(ITestOutputHelper output)
                 await hold.Handle.DisposeAsync();
                 Assert.True(left == 0 || await news.WaitAsync(Hang.Limit, Cancellation), $"nobody holds, though {left} wait");
 
-                // Who releases may hear of its own znode; of the others only one hears anything, and that one holds.
+                // The releasing client may be notified about its own znode. The only other client to be notified is the new holder.
                 IEnumerable<int> told = _events.Where(one => one.Connection != hold.Connection).Select(static one => one.Connection);
                 Assert.Equal(holds.Select(static next => next.Connection), told);
                 Assert.All(_events, one => Assert.Equal(path, one.Path));

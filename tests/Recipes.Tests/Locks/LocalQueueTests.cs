@@ -33,7 +33,7 @@ public sealed class LocalQueueTests
     }
 
     [Fact]
-    public async Task A_predecessor_that_gives_up_does_not_pass_on_a_lock_that_it_never_had()
+    public async Task A_cancelled_predecessor_does_not_pass_the_lock_to_its_successor()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
@@ -55,7 +55,7 @@ public sealed class LocalQueueTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_reader_that_a_writer_became_after_the_shared_listing_still_blocks(bool sameClient)
+    public async Task A_reader_downgraded_after_the_shared_listing_still_blocks_writers(bool sameClient)
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedReaderWriterLock own = log.Client.CreateReaderWriterLock(Path);
@@ -81,7 +81,7 @@ public sealed class LocalQueueTests
     }
 
     [Fact]
-    public async Task Waiters_get_the_lock_when_an_administrator_deletes_the_znode_of_a_holder_of_their_client()
+    public async Task Waiters_proceed_when_the_znode_of_their_own_clients_holder_is_deleted()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLock mutex = log.Client.CreateLock(Path);

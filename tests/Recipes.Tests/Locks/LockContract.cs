@@ -5,8 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a lock promises, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of a lock, tested against every kind of server.</summary>
 public abstract partial class LockContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/locks/contract";
@@ -37,7 +36,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task An_attempt_at_a_held_lock_gives_null_and_leaves_no_znode()
+    public async Task An_attempt_at_a_held_lock_returns_null_and_leaves_no_znode()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
@@ -72,7 +71,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task Waiters_are_served_in_the_order_in_which_they_came()
+    public async Task Waiters_acquire_the_lock_in_arrival_order()
     {
         IDistributedLockHandle first = await _one.CreateLock(Path).AcquireAsync();
         var order = new List<int>();
@@ -122,7 +121,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task The_end_of_the_session_fires_the_lost_token_and_lets_the_next_one_in()
+    public async Task Session_expiry_fires_the_lost_token_and_passes_the_lock_on()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         Task<IDistributedLockHandle> rival = _two.CreateLock(Path).AcquireAsync().AsTask();
@@ -140,7 +139,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_waiter_whose_session_ends_enters_again_and_is_served()
+    public async Task A_waiter_whose_session_expires_rejoins_the_queue_and_acquires_the_lock()
     {
         IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync().AsTask();
@@ -157,7 +156,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_hold_whose_znode_somebody_deletes_is_lost_at_the_first_sign()
+    public async Task Deleting_the_holders_znode_fires_the_lost_token()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
@@ -181,7 +180,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         Assert.False(committed);
         Assert.Equal("a", Encoding.UTF8.GetString((await _two.TryGetAsync("/guarded"))!.Data.Span));
 
-        // Nothing but the guard has kept it away.
+        // The same write commits without the guard, so the guard caused the failure.
         Assert.True(await CommitsAsync(_one.BeginTransaction().Set("/guarded", "b"u8.ToArray())));
         Assert.Equal("b", Encoding.UTF8.GetString((await _two.TryGetAsync("/guarded"))!.Data.Span));
     }
@@ -265,7 +264,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_waiter_hears_how_many_are_ahead_until_none_is()
+    public async Task A_waiter_is_notified_of_each_change_in_its_queue_position()
     {
         IDistributedLockHandle holder = await _one.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
@@ -285,7 +284,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_holder_hears_that_its_release_is_asked_for_and_decides_itself()
+    public async Task A_request_to_release_notifies_the_holder_without_revoking_the_lock()
     {
         IDistributedLock mine = _one.CreateLock(Path, new() { Identity = "holder" });
         Assert.False(await mine.RequestReleaseAsync());
@@ -301,7 +300,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_request_made_before_the_holder_looks_is_not_missed()
+    public async Task A_request_to_release_made_before_the_token_is_read_is_not_missed()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         await _two.SetAsync(handle.HolderPath!.Value, "__REVOKE__"u8.ToArray());
@@ -309,7 +308,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         await RecipeWorld.UntilCancelledAsync(handle.ReleaseRequestedToken);
     }
 
-    /// <summary>A guard fails on the server, or already in the client if it knows of the loss by then.</summary>
+    /// <summary>A guard fails on the server, or throws in the client if the client already knows that the lock is lost.</summary>
     private static async Task<bool> CommitsAsync(IZnodeTransaction transaction)
     {
         try

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Every step of an acquisition fails, is cancelled, or loses its session in turn; nothing stays behind.</summary>
+/// <summary>Injects a failure, a cancellation or a session loss at each step of an acquisition. No znode may remain.</summary>
 public sealed class LockFaultTests : IAsyncDisposable
 {
     private const string Path = "/locks/faults";
@@ -79,7 +79,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task The_end_of_the_session_at_each_step_ends_in_a_hold_of_the_new_session(int step)
+    public async Task Session_expiry_at_any_step_acquires_the_lock_in_the_new_session(int step)
     {
         (FakeClient client, FakeClient _, IDistributedLockHandle held) = await HeldAsync();
         Task reached = AtStep(client, step, client.ExpireSession);
@@ -96,7 +96,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_hold_is_confirmed_and_found_gone_while_the_servers_take_no_transactions()
+    public async Task A_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
         FakeClient client = _world.NewClient();
         await using IDistributedLockHandle handle = await client.CreateLock(Path).AcquireAsync();
@@ -109,7 +109,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_reader_that_was_a_writer_is_confirmed_and_found_gone_while_the_servers_take_no_transactions()
+    public async Task A_downgraded_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
         FakeClient client = _world.NewClient();
         IDistributedWriteLockHandle writing = await client.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
@@ -123,7 +123,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Several_holds_are_confirmed_and_found_gone_while_the_servers_take_no_transactions()
+    public async Task A_composite_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
         FakeClient client = _world.NewClient();
         await using IDistributedCompositeLockHandle handle = await client.CreateCompositeLock([Path, "/locks/other"]).AcquireAsync();
@@ -158,7 +158,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_znode_of_a_session_presumed_lost_is_never_believed_in()
+    public async Task A_znode_created_in_a_session_presumed_lost_is_replaced()
     {
         FakeClient client = _world.NewClient();
         int creates = 0;
@@ -178,7 +178,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_failed_create_is_told_and_leaves_nothing()
+    public async Task A_failed_create_is_reported_and_leaves_no_znode()
     {
         FakeClient client = _world.NewClient();
         client.After = static (_, path, _) => throw new OutcomeUnknownException("The reply was lost.", path);
@@ -190,7 +190,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_connection_failure_while_waiting_does_not_cost_the_place_in_the_queue()
+    public async Task A_waiter_keeps_its_queue_position_after_a_connection_failure()
     {
         (FakeClient client, FakeClient holder, IDistributedLockHandle held) = await HeldAsync();
         int failures = 0;
@@ -208,9 +208,9 @@ public sealed class LockFaultTests : IAsyncDisposable
         Assert.Contains(handle.HolderPath!.Value.Name, before);
     }
 
-    /// <summary>The servers are away for longer than the session lives, and come back with a full disk.</summary>
+    /// <summary>The outage outlasts the session, and the servers return with a full disk.</summary>
     [Fact]
-    public async Task A_waiter_whose_session_an_outage_has_ended_gets_back_into_the_queue_when_he_can()
+    public async Task A_waiter_whose_session_expired_in_an_outage_retries_until_it_rejoins_the_queue()
     {
         (FakeClient client, FakeClient holder, IDistributedLockHandle held) = await HeldAsync();
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
@@ -228,11 +228,11 @@ public sealed class LockFaultTests : IAsyncDisposable
         Assert.True(await handle.ConfirmAsync());
     }
 
-    /// <summary>However many wait, each keeps the name of one: together they would keep the square of their number.</summary>
+    /// <summary>A waiter keeps only its predecessor's name. If each kept the whole listing, memory would grow quadratically.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Who_waits_does_not_keep_the_names_of_all_who_wait(bool listedByCreate)
+    public async Task A_waiter_does_not_retain_the_queue_listing(bool listedByCreate)
     {
         (FakeClient client, FakeClient _, IDistributedLockHandle held) = await HeldAsync();
         client.ListsSiblings = listedByCreate;
@@ -280,7 +280,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task By_default_a_suspension_is_survived_and_by_the_standard_policy_it_is_not()
+    public async Task A_suspension_loses_the_lock_under_the_standard_policy_but_not_by_default()
     {
         FakeClient client = _world.NewClient();
         await using IDistributedLockHandle patient = await client.CreateLock("/locks/patient").AcquireAsync();
@@ -295,7 +295,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task At_the_end_of_the_sequence_counter_acquiring_fails_and_says_why()
+    public async Task Acquiring_with_an_exhausted_sequence_counter_fails_with_advice()
     {
         FakeClient client = _world.NewClient();
         await client.CreateAsync(Path, default, new() { CreateParents = true });
@@ -313,7 +313,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(-2)]
     [InlineData(-1000)]
-    public async Task A_negative_timeout_is_an_error_of_the_caller(int milliseconds)
+    public async Task A_negative_timeout_is_rejected(int milliseconds)
     {
         FakeClient client = _world.NewClient();
 
@@ -339,7 +339,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         return (_world.NewClient(), holder, held);
     }
 
-    /// <summary>Does something once, when a client is about to take its n-th step.</summary>
+    /// <summary>Runs an action once, just before the client's step with the given index.</summary>
     private static Task AtStep(FakeClient client, int step, Action action)
     {
         Assert.InRange(step, 0, Steps - 1);
@@ -358,7 +358,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         return reached.Task;
     }
 
-    /// <summary>Steps behind the wait are reached only when the holder leaves while the client waits.</summary>
+    /// <summary>Releases the lock when the client starts to wait, so that the steps after the wait are reached.</summary>
     private static void ReleaseWhenWaiting(FakeClient client, IDistributedLockHandle held, int step)
     {
         Func<string, ZnodePath, CancellationToken, Task> inner = client.Before!;

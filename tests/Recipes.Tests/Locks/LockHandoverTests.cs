@@ -9,7 +9,7 @@ public sealed class LockHandoverTests
     private const string Path = "/locks/queue";
 
     [Fact]
-    public async Task Next_holder_needs_no_round_trip_also_after_a_reconnect_and_in_a_chroot()
+    public async Task Next_holder_needs_no_round_trip_even_after_a_reconnect_and_in_a_chroot()
     {
         await using RequestLog log = await RequestLog.StartAsync("/app");
         for (int round = 0; round < 2; round++)
@@ -54,7 +54,7 @@ public sealed class LockHandoverTests
     }
 
     [Fact]
-    public async Task Waiter_keeps_waiting_when_the_one_ahead_of_it_gives_up()
+    public async Task Waiter_keeps_waiting_when_its_predecessor_cancels()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
@@ -82,7 +82,7 @@ public sealed class LockHandoverTests
         string own = (await log.Other.GetChildrenAsync(Path)).Names.Single(name => name != held.HolderPath!.Value.Name);
         await log.Other.DeleteAsync($"{Path}/{own}");
 
-        // With another znode of the session in it, the listing is sent.
+        // The server sends the listing only if the session has a znode in it.
         await log.Client.CreateAsync($"{Path}/note", default, new() { Kind = Client.CreateKind.Ephemeral });
         await held.DisposeAsync();
 

@@ -4,11 +4,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Every kind of lock by name, injected.</summary>
+/// <summary>Creates every kind of lock by name through the injected provider.</summary>
 public sealed class LockProviderTests
 {
     [Fact]
-    public async Task Locks_of_every_kind_are_made_by_name_below_the_base_with_the_options_of_their_client()
+    public async Task A_keyed_provider_creates_every_kind_of_lock_with_its_base_path_and_options()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         var services = new ServiceCollection();

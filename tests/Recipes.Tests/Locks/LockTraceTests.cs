@@ -4,7 +4,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Whoever waits finds in its own trace who held the lock, and the trace of that.</summary>
+/// <summary>A waiter's trace names the lock's holder and links to the holder's trace.</summary>
 public sealed class LockTraceTests : IAsyncDisposable
 {
     private readonly FakeWorld _world = new();
@@ -44,7 +44,7 @@ public sealed class LockTraceTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Untraced_a_contender_says_its_identity_and_nothing_else()
+    public void Without_tracing_a_contenders_data_is_only_its_identity()
     {
         Assert.Equal(("host/7", null), ContenderIdentity.Read("host/7"));
         Assert.Equal(("my own name", null), ContenderIdentity.Read("my own name"));

@@ -4,12 +4,15 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The connection breaks at the n-th answer of an acquisition: the request happened, its reply is lost.</summary>
+/// <summary>The connection breaks at the n-th response of an acquisition, after the server has applied the request.</summary>
 public sealed class LostReplyTests
 {
     private const string Path = "/locks/lost-reply";
 
-    /// <summary>The answer that is lost, and the names: of the first kind a contender is found by name, of the second by a mark in its data.</summary>
+    /// <summary>
+    /// The number of the lost response, and the naming. A Curator contender is recovered by its name, and a Medallion contender by a marker
+    /// in its data.
+    /// </summary>
     public static MatrixTheoryData<int, ContenderNaming> Cases => new([1, 2, 3, 4, 5, 6], [ContenderNaming.Curator, ContenderNaming.Medallion]);
 
     [Theory]
@@ -31,7 +34,7 @@ public sealed class LostReplyTests
     }
 
     [Fact]
-    public async Task Attempts_that_are_given_up_during_an_outage_share_one_search_which_finds_them_all()
+    public async Task Attempts_cancelled_during_an_outage_share_one_search_that_deletes_all_their_znodes()
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

@@ -4,8 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Our locks among processes that use DistributedLock.ZooKeeper, which are replaced one at a time.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>Coordination locks exclude processes that still use DistributedLock.ZooKeeper, as in a rolling migration.</summary>
 public abstract class MedallionContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/old";
@@ -13,7 +12,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     private static readonly LockOptions Options = new() { Naming = ContenderNaming.Medallion, Identity = "here" };
 
     [Fact]
-    public async Task An_old_process_and_ours_exclude_each_other()
+    public async Task A_Medallion_process_and_a_Coordination_lock_exclude_each_other()
     {
         var old = new DistributedLockProcess(_two, Path);
         IDistributedLock ours = _one.CreateLock(Path, Options);
@@ -35,7 +34,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Readers_and_writers_exclude_the_old_ones()
+    public async Task Readers_and_writers_exclude_those_of_a_Medallion_process()
     {
         var reader = new DistributedLockProcess(_two, Path, "read-", "write-");
         var writer = new DistributedLockProcess(_two, Path, "write-", "read-", "write-");
@@ -58,7 +57,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Its_locks_and_those_with_Curators_names_exclude_each_other()
+    public async Task Locks_with_Medallion_and_Curator_naming_exclude_each_other()
     {
         IDistributedLock next = _two.CreateLock(Path);
         IDistributedLock ours = _one.CreateLock(Path, Options);
@@ -69,7 +68,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Nobody_stands_behind_his_own_last_contender()
+    public async Task Reacquiring_is_not_blocked_by_the_clients_previous_contender()
     {
         IDistributedLock ours = _one.CreateLock(Path, Options);
         for (int i = 0; i < 5; i++)
@@ -80,7 +79,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task The_znode_has_the_old_name_and_says_who_holds_it()
+    public async Task The_znode_has_Medallions_name_and_identifies_its_holder()
     {
         IDistributedLock ours = _one.CreateLock(Path, Options);
         await using IDistributedLockHandle held = await ours.AcquireAsync();
@@ -95,7 +94,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Who_has_lost_a_hold_leaves_the_next_holder_of_the_same_name_alone()
+    public async Task Disposing_a_lost_handle_does_not_delete_a_new_znode_with_the_same_name()
     {
         IDistributedLockHandle held = await _one.CreateLock(Path, Options).AcquireAsync();
         await using IDistributedCompositeLockHandle several = await _one.CreateCompositeLock(["/other"], Options).AcquireAsync();
@@ -113,7 +112,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_hold_that_nobody_asks_about_hears_that_its_name_is_anothers()
+    public async Task A_holder_detects_without_confirming_that_its_znode_was_replaced()
     {
         await using IDistributedLockHandle held = await _one.CreateLock(Path, Options).AcquireAsync();
         string name = $"{Path}/{(await RecipeWorld.ChildrenAsync(_two, Path))[0]}";

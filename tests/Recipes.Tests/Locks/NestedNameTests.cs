@@ -92,7 +92,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     }
 
     [Fact]
-    public async Task Nested_double_barrier_is_no_participant()
+    public async Task Nested_double_barrier_is_not_counted_as_a_participant()
     {
         await using IBarrierStay nested = await _two.CreateDoubleBarrier($"/round/{Guid.Empty}", 1).EnterAsync();
 
@@ -105,7 +105,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
     }
 
     [Fact]
-    public async Task Nested_queue_is_no_item()
+    public async Task Nested_queue_is_not_counted_as_an_item()
     {
         await _two.CreateQueue((ZnodePath)"/mail/queue-high-priority").PutAsync("a"u8.ToArray());
 

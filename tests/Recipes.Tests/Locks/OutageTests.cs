@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What is given up while no server answers keeps nobody waiting for the servers.</summary>
+/// <summary>Releases and abandoned waits return in bounded time during an outage.</summary>
 public sealed class OutageTests : IAsyncDisposable
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
@@ -16,7 +16,7 @@ public sealed class OutageTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _world.DisposeAsync();
 
     [Fact]
-    public async Task A_release_is_waited_for_until_the_session_is_lost_and_goes_on_after_that()
+    public async Task A_release_blocks_until_the_session_is_lost_and_then_continues_in_the_background()
     {
         FakeClient client = _world.NewClient();
         IDistributedLockHandle handle = await client.CreateLock("/locks/outage").AcquireAsync();
@@ -34,11 +34,13 @@ public sealed class OutageTests : IAsyncDisposable
         await RecipeWorld.UntilChildrenAsync(client, "/locks/outage", 0);
     }
 
-    /// <summary>One that goes with no session is waited for as long again: whoever closes the client next would leave it behind.</summary>
+    /// <summary>
+    /// Disposing a non-ephemeral node waits one more session timeout, because closing the client next would orphan its znode.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_persistent_node_is_waited_for_until_the_session_is_lost_and_deleted_after_that(bool ephemeral)
+    public async Task Disposing_a_persistent_node_returns_after_session_loss_and_deletes_it_later(bool ephemeral)
     {
         FakeClient client = _world.NewClient();
         var time = new ObservedTimeProvider();
@@ -70,7 +72,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stay_in_a_barrier_is_waited_for_until_the_session_is_lost()
+    public async Task Disposing_a_barrier_stay_blocks_until_the_session_is_lost()
     {
         FakeClient client = _world.NewClient();
         IBarrierStay stay = await client.CreateDoubleBarrier("/barriers/outage", 1).EnterAsync();
@@ -85,7 +87,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_semaphore_keeps_its_timeout()
+    public async Task A_semaphore_times_out_even_if_its_cleanup_is_blocked()
     {
         FakeClient client = _world.NewClient();
         await using IDistributedSemaphoreHandle rival = await _world.NewClient().CreateSemaphore("/locks/outage", 1).AcquireAsync();
@@ -118,7 +120,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_composite_lock_keeps_its_timeout()
+    public async Task A_composite_lock_times_out_even_if_its_cleanup_is_blocked()
     {
         FakeClient client = _world.NewClient();
         await using IDistributedLockHandle rival = await _world.NewClient().CreateLock("/locks/b").AcquireAsync();
@@ -131,7 +133,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_elected_service_stops_when_the_host_waits_no_longer()
+    public async Task An_elected_service_stops_when_the_hosts_shutdown_timeout_expires()
     {
         FakeClient client = _world.NewClient();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, TimeProvider.System);

@@ -3,8 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a reader-writer lock promises, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of a reader-writer lock, tested against every kind of server.</summary>
 public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/locks/rw";
@@ -29,7 +28,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_reader_waits_behind_a_writer_that_waits_so_that_writers_do_not_starve()
+    public async Task A_new_reader_queues_after_a_waiting_writer()
     {
         IDistributedLockHandle reader = await _one.CreateReaderWriterLock(Path).AcquireReadLockAsync();
         Task<IDistributedWriteLockHandle> writer = _two.CreateReaderWriterLock(Path).AcquireWriteLockAsync().AsTask();
@@ -51,7 +50,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_writer_becomes_a_reader_and_no_writer_comes_in_between()
+    public async Task A_downgrade_admits_no_waiting_writer()
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         long token = writing.FencingToken;
@@ -76,7 +75,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_writer_that_becomes_a_reader_lets_waiting_readers_in()
+    public async Task A_downgrade_admits_waiting_readers()
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         Task<IDistributedLockHandle> waiting = _two.CreateReaderWriterLock(Path).AcquireReadLockAsync().AsTask();
@@ -89,7 +88,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_request_to_release_that_the_writer_has_not_seen_is_heard_by_the_reader_it_becomes()
+    public async Task A_pending_request_to_release_survives_a_downgrade()
     {
         IDistributedReaderWriterLock mine = _one.CreateReaderWriterLock(Path, new() { Identity = "holder" });
         IDistributedWriteLockHandle writing = await mine.AcquireWriteLockAsync();
@@ -102,7 +101,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task A_lost_write_lock_becomes_no_read_lock()
+    public async Task Downgrading_a_lost_write_lock_fails()
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         await _two.DeleteAsync(writing.HolderPath!.Value);
@@ -114,7 +113,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 
     [Fact]
-    public async Task Readers_and_writers_in_a_crowd_never_overlap()
+    public async Task Concurrent_readers_never_overlap_with_a_writer()
     {
         int readers = 0;
         int writers = 0;

@@ -3,14 +3,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a semaphore promises, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of a semaphore, tested against every kind of server.</summary>
 public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/locks/semaphore";
 
     [Fact]
-    public async Task It_lets_in_as_many_as_it_has_leases()
+    public async Task A_semaphore_admits_as_many_holders_as_it_has_leases()
     {
         await using IDistributedSemaphoreHandle first = await _one.CreateSemaphore(Path, 2).AcquireAsync();
         await using IDistributedSemaphoreHandle? second = await _two.CreateSemaphore(Path, 2).TryAcquireAsync();
@@ -25,7 +24,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_returned_lease_goes_to_who_waits_longest()
+    public async Task A_released_lease_goes_to_the_longest_waiter()
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1, new() { Identity = "holder" }).AcquireAsync();
         Task<IDistributedSemaphoreHandle> first = _two.CreateSemaphore(Path, 1, new() { Identity = "first" }).AcquireAsync().AsTask();
@@ -45,7 +44,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_waiter_hears_how_many_leases_have_to_be_returned_first()
+    public async Task A_waiter_is_notified_of_how_many_leases_must_be_released_first()
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1).AcquireAsync();
         Task<IDistributedSemaphoreHandle> ahead = _two.CreateSemaphore(Path, 1).AcquireAsync().AsTask();
@@ -81,7 +80,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Several_leases_come_together_or_not_at_all_and_may_go_one_by_one()
+    public async Task Several_leases_are_acquired_all_or_nothing_and_can_be_released_individually()
     {
         await using IDistributedSemaphoreLeases two = await _one.CreateSemaphore(Path, 3).AcquireAsync(2);
         Assert.Null(await _two.CreateSemaphore(Path, 3).TryAcquireAsync(2));
@@ -102,7 +101,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Who_gives_up_while_gathering_leases_keeps_none()
+    public async Task A_cancelled_or_timed_out_acquisition_of_several_leases_keeps_none()
     {
         await using IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 3).AcquireAsync();
         using var cancel = new CancellationTokenSource();
@@ -121,7 +120,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_session_lost_while_gathering_begins_anew_and_one_lost_later_ends_all()
+    public async Task Session_loss_restarts_a_pending_acquisition_of_several_leases_and_ends_a_completed_one()
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 2).AcquireAsync();
         Task<IDistributedSemaphoreLeases> gathering = _two.CreateSemaphore(Path, 2).AcquireAsync(2).AsTask();
@@ -138,7 +137,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task Callers_that_want_several_leases_never_keep_each_other_out()
+    public async Task Concurrent_acquisitions_of_several_leases_do_not_deadlock()
     {
         const int Leases = 3;
         int taken = 0;
@@ -162,7 +161,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
-    public async Task A_crowd_never_exceeds_the_leases_and_uses_them()
+    public async Task Concurrent_holders_overlap_but_never_exceed_the_lease_count()
     {
         const int Leases = 3;
         int inside = 0;
@@ -179,7 +178,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
             IDistributedSemaphore semaphore = (number % 2 == 0 ? _one : _two).CreateSemaphore(Path, Leases);
             for (int turn = 0; turn < 10; turn++)
             {
-                // Every fourth comes by without waiting, past those in the door.
+                // Every fourth attempt does not wait, so it bypasses the waiters at the entry lock.
                 await using IDistributedSemaphoreHandle? lease = turn % 4 == 3 ? await semaphore.TryAcquireAsync() : await semaphore.AcquireAsync();
                 if (lease is null)
                     continue;
@@ -188,7 +187,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
                 if (now > 1)
                     Volatile.Write(ref together, true);
 
-                // As long as nobody has met anybody, whoever is in stays a while for the next one to come.
+                // Until two holders have overlapped, each holder stays longer so that another one can enter.
                 int stays = 0;
                 do
                     await Task.Delay(2);

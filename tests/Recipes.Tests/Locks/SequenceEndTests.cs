@@ -4,11 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Our server refuses to give a number twice, and says so with a code that means something else elsewhere.</summary>
+/// <summary>
+/// A Coordination server refuses to reuse a sequence number. The lock translates its error code, which has other uses too.
+/// </summary>
 public sealed class SequenceEndTests
 {
     [Fact]
-    public async Task At_the_end_of_our_servers_counter_acquiring_says_why_and_an_emptied_path_starts_anew()
+    public async Task An_exhausted_sequence_counter_fails_acquisition_until_the_path_is_deleted()
     {
         const string Path = "/locks/old";
         await using CountedServer server = await CountedServer.StartAsync();

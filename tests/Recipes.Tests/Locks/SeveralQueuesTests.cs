@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Who stands in several queues, one after the other, is thrown out of none by an outage once he has had his turn in the first.</summary>
+/// <summary>An acquisition that passes through several queues survives an outage once it has reached the head of the first one.</summary>
 public sealed class SeveralQueuesTests : IAsyncDisposable
 {
     private const string Path = "/locks/semaphore";
@@ -14,9 +14,9 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _world.DisposeAsync();
 
-    /// <summary>His session has ended, and the door with it.</summary>
+    /// <summary>The waiter's session expires, which also releases its entry lock.</summary>
     [Fact]
-    public async Task The_first_waiter_of_a_semaphore_gets_back_to_its_door()
+    public async Task The_first_waiter_of_a_semaphore_reacquires_the_entry_lock_after_an_outage()
     {
         FakeClient holder = _world.NewClient();
         FakeClient client = _world.NewClient();
@@ -34,7 +34,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_stands_in_a_semaphores_door_waits_until_a_server_takes_his_lease()
+    public async Task Semaphore_retries_lease_creation_after_an_outage()
     {
         FakeClient client = _world.NewClient();
         Task refused = RefuseNextCreate(client, $"{Path}/leases");
@@ -44,9 +44,9 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
         Assert.True(refused.IsCompleted);
     }
 
-    /// <summary>The session has taken the first lock along while he waited for the second.</summary>
+    /// <summary>The session expires while the caller waits for the second lock, so the first lock is lost.</summary>
     [Fact]
-    public async Task Who_waits_for_the_second_of_two_locks_gets_back_into_the_queue_of_the_first()
+    public async Task A_composite_lock_reacquires_its_first_lock_after_an_outage()
     {
         FakeClient holder = _world.NewClient();
         FakeClient client = _world.NewClient();
@@ -63,7 +63,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
         Assert.True(await both.ConfirmAsync());
     }
 
-    /// <summary>No server takes the next contender of a queue; the one after that is taken.</summary>
+    /// <summary>Fails the next create in a queue as an outage would. Later creates succeed.</summary>
     private static Task RefuseNextCreate(FakeClient client, string queue)
     {
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

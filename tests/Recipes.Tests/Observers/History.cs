@@ -4,9 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>
-/// Somebody creates, deletes, makes anew and sets znodes by chance, while the connection and the session of those who follow come and go.
-/// </summary>
+/// <summary>Creates, deletes, recreates and sets znodes at random, while the observing client loses connections and sessions.</summary>
 internal sealed class History : IAsyncDisposable
 {
     private static readonly string[] Places = ["", "/a", "/a/x", "/a/y", "/b", "/b/x"];
@@ -21,10 +19,10 @@ internal sealed class History : IAsyncDisposable
     private readonly List<IWitness> _witnesses;
     private readonly List<IAsyncDisposable> _followers = [];
 
-    /// <summary>Sets the scene.</summary>
-    /// <param name="server">The server.</param>
-    /// <param name="writer">Whose writes nothing disturbs.</param>
-    /// <param name="seed">What happens.</param>
+    /// <summary>Connects the observing client and subscribes every witness.</summary>
+    /// <param name="server">The server's connection string.</param>
+    /// <param name="writer">A client that is not affected by the faults.</param>
+    /// <param name="seed">The seed that selects the changes and faults.</param>
     /// <param name="clock">The clock of the observing client.</param>
     public History(string server, CoordinationClient writer, int seed, TimeProvider clock)
     {
@@ -52,9 +50,7 @@ internal sealed class History : IAsyncDisposable
         ];
     }
 
-    /// <summary>Lets it happen.</summary>
-    /// <param name="steps">How many changes and faults.</param>
-    /// <returns>Completes when everybody has seen the end.</returns>
+    /// <summary>Applies the given number of changes and faults, then waits until every witness has seen the final state.</summary>
     public async Task RunAsync(int steps)
     {
         for (int i = 0; i < steps; i++)
@@ -137,7 +133,7 @@ internal sealed class History : IAsyncDisposable
             await CommitAsync([], [.. Places.Select(place => _root + place).Where(p => !_existing.Contains(p) && new ZnodePath(path).IsAtOrBelow(p))]);
     }
 
-    /// <summary>Deletes a znode with all below it and makes it anew in the same moment.</summary>
+    /// <summary>Deletes a subtree and recreates it in one transaction.</summary>
     private Task ReplaceAsync(string path) => _existing.Contains(path) ? CommitAsync(Below(path), Below(path)) : Task.CompletedTask;
 
     private string[] Below(string path) => [.. _existing.Where(known => new ZnodePath(known).IsAtOrBelow(path))];

@@ -3,20 +3,17 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Somebody who follows a part of the tree, and knows what a stream may never show.</summary>
+/// <summary>Records a stream of the tree's changes and checks the stream's invariants.</summary>
 internal interface IWitness : IDisposable
 {
-    /// <summary>What it was shown and should not have been.</summary>
+    /// <summary>The violations that it has observed.</summary>
     IReadOnlyList<string> Faults { get; }
 
-    /// <summary>Whether the last it was shown is the server's state.</summary>
-    /// <param name="tree">The server's state.</param>
-    /// <returns>Whether it is so.</returns>
+    /// <summary>Returns whether the last value received matches the server's tree.</summary>
     bool HasSeen(IReadOnlyDictionary<ZnodePath, Znode> tree);
 }
 
-/// <summary>Follows one stream.</summary>
-/// <typeparam name="T">What the stream shows.</typeparam>
+/// <summary>Records and checks one stream.</summary>
 internal abstract class Witness<T> : IObserver<T>, IWitness
 {
     private readonly Lock _gate = new();
@@ -35,10 +32,7 @@ internal abstract class Witness<T> : IObserver<T>, IWitness
         }
     }
 
-    /// <summary>Follows by subscription.</summary>
-    /// <param name="stream">The stream.</param>
-    /// <param name="slowness">How long it takes to look at each state.</param>
-    /// <returns>This.</returns>
+    /// <summary>Subscribes to a stream, and pauses for <paramref name="slowness"/> at each value.</summary>
     public Witness<T> Following(IObservable<T> stream, TimeSpan slowness = default)
     {
         _slowness = slowness;
@@ -46,9 +40,7 @@ internal abstract class Witness<T> : IObserver<T>, IWitness
         return this;
     }
 
-    /// <summary>Follows by asking for one state after another.</summary>
-    /// <param name="stream">Begins the stream.</param>
-    /// <returns>This.</returns>
+    /// <summary>Reads a stream by enumerating it in the background.</summary>
     public Witness<T> Reading(Func<CancellationToken, IAsyncEnumerable<T>> stream)
     {
         _reading = Task.Run(async () =>
@@ -87,8 +79,7 @@ internal abstract class Witness<T> : IObserver<T>, IWitness
 
     protected abstract bool IsAt(IReadOnlyDictionary<ZnodePath, Znode> tree);
 
-    /// <summary>Notes what should not have been shown.</summary>
-    /// <param name="fault">What it was.</param>
+    /// <summary>Records a violation.</summary>
     protected void Blame(string fault)
     {
         lock (_gate)

@@ -3,17 +3,17 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a view shows of a znode: itself, or the names of its children.</summary>
-/// <param name="Path">Which znode.</param>
-/// <param name="Freshness">How new it is.</param>
-/// <param name="Stat">Null if it is absent.</param>
-/// <param name="Children">Their names; null if the view has none.</param>
+/// <summary>The observed state of a znode or of its children.</summary>
+/// <param name="Path">The znode's path.</param>
+/// <param name="Freshness">The freshness of the view.</param>
+/// <param name="Stat">Null if the znode does not exist.</param>
+/// <param name="Children">The children's names, or null if the view does not include them.</param>
 internal sealed record Sight(ZnodePath Path, Freshness Freshness, ZnodeStat? Stat, IReadOnlyList<string>? Children = null);
 
-/// <summary>Follows one znode, or its children. Between two znodes of one name the absence is shown.</summary>
-/// <typeparam name="T">The views.</typeparam>
-/// <param name="look">What one shows.</param>
-/// <param name="changedAt">The transaction with which that was last changed.</param>
+/// <summary>Checks the views of a znode or its children. A recreated znode must first be reported as absent.</summary>
+/// <typeparam name="T">The type of the views.</typeparam>
+/// <param name="look">Extracts the observed state from a view.</param>
+/// <param name="changedAt">Returns the zxid of the last change that this kind of view reports.</param>
 internal sealed class ViewWitness<T>(Func<T, Sight> look, Func<ZnodeStat, long> changedAt) : Witness<T>
 {
     private Sight? _last;
@@ -46,7 +46,7 @@ internal sealed class ViewWitness<T>(Func<T, Sight> look, Func<ZnodeStat, long> 
     }
 }
 
-/// <summary>Follows a subtree by its changes, each of which must fit to what it knows.</summary>
+/// <summary>Checks that each change to a subtree is consistent with the earlier changes.</summary>
 internal sealed class TreeWitness : Witness<TreeChange>
 {
     private readonly Dictionary<ZnodePath, Znode> _known = [];
@@ -76,7 +76,7 @@ internal sealed class TreeWitness : Witness<TreeChange>
         && tree.Values.All(znode => _known.GetValueOrDefault(znode.Path)?.Stat.Mzxid == znode.Stat.Mzxid);
 }
 
-/// <summary>Follows whole views of a cache, which may leave out states but never go back.</summary>
+/// <summary>Checks the views of a cache, which may skip states but never return to an older one.</summary>
 internal sealed class CacheWitness(CacheScope scope) : Witness<ZnodeCacheView>
 {
     private readonly Dictionary<ZnodePath, long> _newest = [];
@@ -107,7 +107,7 @@ internal sealed class CacheWitness(CacheScope scope) : Witness<ZnodeCacheView>
     };
 }
 
-/// <summary>Follows the members of a group.</summary>
+/// <summary>Checks the members of a group.</summary>
 internal sealed class GroupWitness(ZnodePath group) : Witness<GroupView>
 {
     private GroupView? _last;
@@ -120,7 +120,7 @@ internal sealed class GroupWitness(ZnodePath group) : Witness<GroupView>
             tree.Values.Where(znode => znode.Path.Parent == group).Select(static znode => (znode.Path.Name, znode.Stat.Czxid)));
 }
 
-/// <summary>Follows a shared value, by its stream and by what it says is current.</summary>
+/// <summary>Checks both the stream and the current value of a shared value.</summary>
 internal sealed class ValueWitness(ISharedValue<ReadOnlyMemory<byte>> value) : Witness<Versioned<ReadOnlyMemory<byte>>>
 {
     private Versioned<ReadOnlyMemory<byte>>? _last;

@@ -7,8 +7,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What partitioners promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of partitioners, tested against every kind of server.</summary>
 public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/partitions";
@@ -42,7 +41,7 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task After_a_lost_session_the_work_goes_on_with_the_next()
+    public async Task Work_resumes_in_the_next_session_after_a_session_loss()
     {
         using var end = new CancellationTokenSource();
         Task one = RunAsync(_one, "one", end.Token);
@@ -67,7 +66,7 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task Partitions_are_held_as_the_options_say()
+    public async Task Partition_locks_use_the_configured_identity()
     {
         using var end = new CancellationTokenSource();
         var identity = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -107,7 +106,7 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
 public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWorld())
 {
     [Fact]
-    public async Task Work_that_uses_something_disposed_starts_again_like_any_that_throws()
+    public async Task Work_that_throws_ObjectDisposedException_is_restarted()
     {
         await using var world = new FakeWorld();
         var time = new ObservedTimeProvider();
@@ -126,7 +125,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     }
 
     [Fact]
-    public async Task Work_that_stops_because_its_partition_is_lost_has_done_nothing_wrong()
+    public async Task Work_cancelled_by_a_lost_partition_logs_no_error()
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
@@ -152,13 +151,13 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
 
 public sealed class PartitionerOnEmbeddedServerTests() : PartitionerContract(new EmbeddedWorld());
 
-/// <summary>Who owns what is the same everywhere and moves as little as possible.</summary>
+/// <summary>Every member computes the same owners, and a membership change moves as few partitions as possible.</summary>
 public sealed class RendezvousHashTests
 {
     private static readonly string[] Partitions = [.. Enumerable.Range(0, 1000).Select(static i => $"partition-{i}")];
 
     [Fact]
-    public void A_newcomer_takes_its_share_and_moves_nothing_between_the_others()
+    public void A_new_member_takes_its_share_and_no_partition_moves_between_the_others()
     {
         string[] members = ["a", "b", "c", "d"];
         foreach (string partition in Partitions)

@@ -5,14 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What queues promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of queues, tested against every kind of server.</summary>
 public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/queues/one";
 
     [Fact]
-    public async Task Items_come_in_order_and_each_to_one_of_many_consumers()
+    public async Task Items_are_delivered_in_order_and_each_to_exactly_one_consumer()
     {
         const int items = 40;
         IDistributedQueue queue = _one.CreateQueue(Path);
@@ -42,7 +41,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
             }
             catch (OperationCanceledException) when (!limit.IsCancellationRequested)
             {
-                // All is done.
+                // Every item has been consumed.
             }
 
             return own;
@@ -55,7 +54,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task What_a_dead_worker_had_is_taken_by_another()
+    public async Task An_item_of_a_worker_whose_session_expired_is_delivered_to_another()
     {
         IDistributedQueue queue = _one.CreateQueue(Path);
         await queue.PutAsync("job"u8.ToArray());
@@ -76,7 +75,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task An_item_given_back_keeps_its_place_and_one_put_behind_does_not()
+    public async Task A_released_item_keeps_its_position_and_a_requeued_item_moves_to_the_end()
     {
         IDistributedQueue queue = _one.CreateQueue(Path);
         await queue.PutAsync("one"u8.ToArray());
@@ -103,7 +102,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task Lower_numbers_come_first_and_nothing_before_it_is_due()
+    public async Task Priority_queues_deliver_lower_numbers_first_and_delay_queues_wait_until_an_item_is_due()
     {
         IDistributedQueue ranked = _one.CreateQueue(Path, new() { Kind = QueueKind.Priority });
         foreach (int priority in new[] { 7, -3, 0 })
@@ -123,7 +122,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task Rubbish_in_a_queue_is_left_alone_and_holds_nothing_up()
+    public async Task Unreadable_and_foreign_children_are_skipped_and_kept()
     {
         IDistributedQueue queue = _one.CreateQueue(Path);
         await _two.CreateAsync(Path + "/queue-0000000000", "rubbish"u8.ToArray(), new() { CreateParents = true });
@@ -139,7 +138,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
-    public async Task When_the_client_is_disposed_the_consumer_is_told()
+    public async Task Disposing_the_client_fails_a_waiting_consumer()
     {
         await using IAsyncEnumerator<IQueueItem> items = _one.CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
         Task<bool> waiting = items.MoveNextAsync().AsTask();

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Every step of taking an item fails or is cancelled in turn; no lock stays behind and no item is lost.</summary>
+/// <summary>Fails or cancels each step of taking an item. No lock may remain, and no item may be lost.</summary>
 public sealed class QueueFaultTests : IAsyncLifetime
 {
     private const string Path = "/queues/faults";
@@ -44,7 +44,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task A_broken_connection_at_each_step_only_delays(int step)
+    public async Task An_item_is_delivered_despite_a_broken_connection_at_any_step(int step)
     {
         AtStep(_client, step, static () => throw new OutcomeUnknownException("The connection broke."));
 
@@ -56,11 +56,11 @@ public sealed class QueueFaultTests : IAsyncLifetime
         Assert.Equal(0, await _queue.CountAsync());
     }
 
-    /// <summary>The other item is somebody else's and nothing changes: only a new look brings the first one back.</summary>
+    /// <summary>Another consumer holds the second item and the queue does not change, so only a retry can deliver the first item.</summary>
     [Theory]
     [InlineData(ErrorCode.NotReadOnly)]
     [InlineData(ErrorCode.ThrottledOp)]
-    public async Task A_server_that_takes_no_lock_for_now_only_delays(ErrorCode refusal)
+    public async Task An_item_is_delivered_after_the_server_temporarily_rejects_its_lock(ErrorCode refusal)
     {
         await _queue.PutAsync("second"u8.ToArray());
         IReadOnlyList<string> names = await RecipeWorld.ChildrenAsync(_client, Path);
@@ -78,7 +78,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task The_end_of_the_session_at_each_step_only_delays(int step)
+    public async Task An_item_is_delivered_despite_session_expiry_at_any_step(int step)
     {
         AtStep(_client, step, _client.ExpireSession);
 
@@ -86,7 +86,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await items.NextItemAsync();
         if (items.Current.HandleLostToken.IsCancellationRequested)
         {
-            // The session ended behind the lock: told at once, and the item comes again.
+            // The session expired after the lock was taken. The loss is reported at once, and the item is delivered again.
             Assert.False(await items.Current.CompleteAsync());
             await items.NextItemAsync();
         }
@@ -98,7 +98,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_item_given_back_cannot_be_ended_any_more(bool sessionEnds)
+    public async Task A_released_item_cannot_be_completed(bool sessionEnds)
     {
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
@@ -113,7 +113,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_item_given_back_while_the_servers_take_no_writes_is_free_when_they_do()
+    public async Task An_item_released_while_the_servers_reject_writes_is_unlocked_when_they_recover()
     {
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
@@ -123,16 +123,16 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
         Assert.Single(await RecipeWorld.ChildrenAsync(_client, Locks));
 
-        // Who takes the session over could not delete it: the session is not handed over before.
+        // The session must not be handed over yet, because the next process would not delete this lock.
         Assert.NotEqual(0, _client.Holds);
         _client.Before = null;
         await RecipeWorld.UntilChildrenAsync(_client, Locks, 0);
         await NothingNeedsTheSessionAsync();
     }
 
-    /// <summary>What is given back while the consumer still has others of its last look before it must not be forgotten.</summary>
+    /// <summary>The item is released while the consumer is still working through its previous listing.</summary>
     [Fact]
-    public async Task An_item_given_back_between_two_looks_is_taken()
+    public async Task An_item_released_between_two_listings_is_delivered()
     {
         FakeClient other = _world.NewClient();
         await _queue.PutAsync("second"u8.ToArray());
@@ -154,9 +154,9 @@ public sealed class QueueFaultTests : IAsyncLifetime
         Assert.Equal(second, items.Current.Path.Name);
     }
 
-    /// <summary>The delete takes effect, its reply gets lost, and the item is locked again through the same client.</summary>
+    /// <summary>The delete is applied, its reply is lost, and the same client locks the item again.</summary>
     [Fact]
-    public async Task Giving_an_item_back_leaves_the_next_workers_lock_alone()
+    public async Task Releasing_an_item_does_not_delete_the_next_workers_lock()
     {
         await using IAsyncEnumerator<IQueueItem> first = _queue.TakeAsync().GetAsyncEnumerator();
         await using IAsyncEnumerator<IQueueItem> second = _queue.TakeAsync().GetAsyncEnumerator();
@@ -180,7 +180,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_item_taken_out_by_an_attempt_without_a_reply_is_out_whatever_a_late_server_shows(bool requeue)
+    public async Task Removal_succeeds_after_a_lost_reply_even_if_a_lagging_server_shows_the_item(bool requeue)
     {
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
@@ -195,7 +195,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Whoever_cannot_know_whether_an_item_is_out_says_so_and_finds_out_later(bool isFull)
+    public async Task Completion_with_an_unknown_outcome_throws_and_succeeds_when_retried(bool isFull)
     {
         CoordinationException failure = isFull ? FakeClient.NoRoom(Path) : new ConnectionUnavailableException("No server answers.");
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
@@ -208,11 +208,11 @@ public sealed class QueueFaultTests : IAsyncLifetime
         Assert.True(await items.Current.CompleteAsync());
     }
 
-    /// <summary>The commit waits for a connection while the session ends, and the next worker's lock has the old name.</summary>
+    /// <summary>The session expires while the commit waits for a connection, and the next worker's lock has the same name.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_waits_out_an_outage_leaves_the_next_workers_item_alone(bool requeue)
+    public async Task A_commit_delayed_past_session_expiry_does_not_remove_the_next_workers_item(bool requeue)
     {
         await using IAsyncEnumerator<IQueueItem> first = _queue.TakeAsync().GetAsyncEnumerator();
         await using IAsyncEnumerator<IQueueItem> second = _world.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();

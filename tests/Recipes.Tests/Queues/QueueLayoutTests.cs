@@ -9,7 +9,7 @@ public sealed class QueueLayoutTests
     [Theory]
     [InlineData("queue-|a_b_c|", "a/b|c")]
     [InlineData("queue-||", "")]
-    public void An_id_stands_in_the_name(string name, string id) =>
+    public void An_item_name_encodes_the_id(string name, string id) =>
         Assert.Equal(name, QueueItemName.Of(QueueKind.Identified, new(Id: id)));
 
     [Theory]
@@ -17,17 +17,17 @@ public sealed class QueueLayoutTests
     [InlineData("queue-100000005", 5)]
     [InlineData("queue-080000000", int.MinValue)]
     [InlineData("queue-17FFFFFFF", int.MaxValue)]
-    public void A_priority_stands_in_the_name(string name, int priority) =>
+    public void An_item_name_encodes_the_priority(string name, int priority) =>
         Assert.Equal(name, QueueItemName.Of(QueueKind.Priority, new(Priority: priority)));
 
     [Theory]
     [InlineData("queue-|18BCFE56800|", 1700000000000)]
     [InlineData("queue-|000000FF|", 255)]
-    public void A_due_time_stands_in_the_name(string name, long milliseconds) =>
+    public void An_item_name_encodes_the_due_time(string name, long milliseconds) =>
         Assert.Equal(name, QueueItemName.Of(QueueKind.Delay, new(DueAt: DateTimeOffset.FromUnixTimeMilliseconds(milliseconds))));
 
     [Fact]
-    public void A_place_of_another_kind_is_refused()
+    public void A_place_meant_for_another_kind_of_queue_is_rejected()
     {
         Assert.Throws<ArgumentException>(static () => QueueItemName.Of(QueueKind.Fifo, new(Priority: 1)));
         Assert.Throws<ArgumentException>(static () => QueueItemName.Of(QueueKind.Priority, default));
@@ -35,7 +35,7 @@ public sealed class QueueLayoutTests
     }
 
     [Fact]
-    public void Each_kind_has_its_order_and_foreign_children_have_none()
+    public void Each_kind_of_queue_sorts_its_items_and_ignores_foreign_children()
     {
         Assert.Equal(
             ["queue-0000000001", "queue-0000000002"],
@@ -59,7 +59,7 @@ public sealed class QueueLayoutTests
     }
 
     [Fact]
-    public void The_envelope_is_Curators()
+    public void The_item_envelope_matches_Curators()
     {
         Assert.Equal("000100010100000002616202", Convert.ToHexString(QueueEnvelope.Wrap("ab"u8)));
         Assert.Equal(["ab"], Unwrap("000100010100000002616202"));
@@ -77,7 +77,7 @@ public sealed class QueueLayoutTests
     [InlineData("0001000101FFFFFFFF616202")]
     [InlineData("000100010100000002616203")]
     [InlineData("00010001010000000261620200")]
-    public void Any_other_envelope_is_refused(string data) => Assert.Throws<UnreadableValueException>(() => Unwrap(data));
+    public void A_malformed_envelope_is_rejected(string data) => Assert.Throws<UnreadableValueException>(() => Unwrap(data));
 
     private static IEnumerable<string> Names(QueueKind kind, params string[] names) =>
         QueueItemName.InOrder(kind, names).Select(static item => item.Name);

@@ -4,7 +4,7 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A consumer that may do less than a producer is told so, and no item is lost for it.</summary>
+/// <summary>A consumer that lacks a permission gets an error, and the item is not lost.</summary>
 public sealed class QueueRefusalTests
 {
     private const string Path = "/queues/refused";
@@ -12,7 +12,7 @@ public sealed class QueueRefusalTests
     [Theory]
     [InlineData(true, Permissions.Read | Permissions.Delete)]
     [InlineData(false, Permissions.Read)]
-    public async Task What_the_server_refuses_is_no_lost_lock(bool requeue, Permissions left)
+    public async Task Denied_access_is_reported_and_the_worker_keeps_its_item(bool requeue, Permissions left)
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using var client = Frozen.CreateClient(server.ConnectionString);
@@ -25,7 +25,7 @@ public sealed class QueueRefusalTests
         var refused = await Assert.ThrowsAsync<AccessDeniedException>(
             async () => await (requeue ? item.RequeueAsync() : item.CompleteAsync()));
 
-        // It is where it was, and still this worker's, who can do what he may.
+        // The item is still in the queue and still locked by this worker.
         Assert.Equal(item.Path, refused.Path);
         Assert.Equal([item.Path.Name], await RecipeWorld.ChildrenAsync(client, Path));
         Assert.Equal([item.Path.Name], await RecipeWorld.ChildrenAsync(client, Path + "-locks"));

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>An addition happens once or says that it cannot know.</summary>
+/// <summary>An addition is applied exactly once, or its outcome is reported as unknown.</summary>
 public sealed class CounterFaultTests : IAsyncDisposable
 {
     private const string Path = "/counters/faults";
@@ -13,7 +13,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _world.DisposeAsync();
 
     [Fact]
-    public async Task What_was_lost_before_the_server_is_sent_again()
+    public async Task A_request_lost_before_it_reached_the_server_is_sent_again()
     {
         FakeClient client = _world.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
@@ -46,7 +46,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Where_somebody_elses_number_follows_the_addition_is_known_to_have_failed_and_made_anew()
+    public async Task An_addition_is_retried_when_another_clients_write_proves_that_it_failed()
     {
         FakeClient client = _world.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
@@ -65,7 +65,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Without_a_connection_a_doubt_stays_a_result_and_no_doubt_is_an_exception()
+    public async Task An_outage_throws_before_the_write_is_sent_and_returns_Unknown_after()
     {
         FakeClient client = _world.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
@@ -83,11 +83,9 @@ public sealed class CounterFaultTests : IAsyncDisposable
         Assert.Equal(CounterOutcome.Unknown, (await counter.AddAsync(1)).Outcome);
     }
 
-    /// <summary>
-    /// Several count while replies and requests get lost; in the end the number lies between what is known and what is possible.
-    /// </summary>
+    /// <summary>Several clients add while requests and replies are lost at random.</summary>
     [Fact]
-    public async Task The_sum_matches_whatever_is_lost()
+    public async Task The_sum_includes_every_applied_addition_and_at_most_the_unknown_ones()
     {
         const int each = 200;
         (int Applied, int Unknown)[] counts = await Task.WhenAll(Enumerable.Range(0, 3).Select(async seed =>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A server refuses reads for a while: what recipes follow is followed again afterwards.</summary>
+/// <summary>Recipes resume watching after a server has temporarily denied reads.</summary>
 public sealed class RefusedStreamTests : IAsyncDisposable
 {
     private readonly FakeWorld _world = new();
@@ -22,7 +22,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _world.DisposeAsync();
 
     [Fact]
-    public async Task A_shared_value_says_that_it_may_be_old_and_is_followed_again()
+    public async Task A_shared_value_is_suspended_while_reads_are_denied_and_then_resumes()
     {
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
         await value.SetAsync(1);
@@ -33,13 +33,13 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await UntilAsync(() => value.Current.Freshness == Freshness.Suspended);
         _client.IsDenied = false;
 
-        // What was known last does not keep the seed from being written over.
+        // The update must start from the seed, because the cached value was deleted.
         Assert.Equal(5, (await value.UpdateAsync(static old => old + 5).AsTask().WaitAsync(Hang.Limit)).Value);
         await UntilAsync(() => Advance() && value.Current is { Value: 5, Freshness: Freshness.Live });
     }
 
     [Fact]
-    public async Task A_shared_value_follows_servers_restored_from_a_backup()
+    public async Task A_shared_value_tracks_servers_restored_from_a_backup()
     {
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
@@ -56,9 +56,9 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await UntilAsync(() => value.Current.Value == 6);
     }
 
-    /// <summary>The first view after the gap tells nothing; what was known before it must not outlive it for that.</summary>
+    /// <summary>The first view after the restore has no readable value, but it must still invalidate the cached one.</summary>
     [Fact]
-    public async Task A_backup_that_cannot_be_read_does_not_bring_old_knowledge_back()
+    public async Task An_unreadable_restored_value_still_invalidates_the_cached_value()
     {
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
@@ -80,7 +80,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_member_deleted_after_that_is_restored()
+    public async Task A_persistent_node_deleted_after_reads_were_denied_is_restored()
     {
         await using var node = new PersistentNode(_context, "/member", default, new());
         await node.WaitUntilPresentAsync();
@@ -96,7 +96,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_picker_keeps_its_list_and_hears_of_newcomers_again()
+    public async Task A_picker_keeps_its_list_while_reads_are_denied_and_then_resumes()
     {
         using IServicePicker picker = new ServiceDirectory(_context, "/services").CreatePicker("s");
         Register("a");

@@ -6,14 +6,13 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What shared values and counters promise, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The behavior of shared values and counters, tested against every kind of server.</summary>
 public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(world)
 {
     private const string Path = "/values/one";
 
     [Fact]
-    public async Task Until_somebody_writes_everybody_sees_the_seed_and_of_two_first_writers_one_wins()
+    public async Task An_unwritten_value_reads_as_the_seed_and_only_one_first_write_succeeds()
     {
         await using ISharedValue<Price> ours = _one.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
         await using ISharedValue<Price> theirs = _two.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
@@ -44,7 +43,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task Updates_of_several_processes_all_count()
+    public async Task Concurrent_updates_are_all_applied()
     {
         const int each = 20;
         await using ISharedValue<int> ours = _one.CreateSharedCount(Path, 100);
@@ -61,7 +60,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task A_subscriber_sees_the_present_value_and_every_later_state_ends_in_the_last()
+    public async Task A_subscriber_receives_the_current_value_and_eventually_the_latest_one()
     {
         await using ISharedValue<string> ours = _one.CreateSharedText(Path, "seed");
         await using ISharedValue<string> theirs = _two.CreateSharedText(Path, "seed");
@@ -80,7 +79,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task The_stream_survives_a_lost_session_and_rubbish_and_ends_with_the_value()
+    public async Task The_stream_survives_session_loss_and_unreadable_data_and_completes_on_disposal()
     {
         ISharedValue<int> count = _one.CreateSharedCount(Path);
         await count.SetAsync(7);
@@ -100,9 +99,9 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
             Assert.Equal(8, values.Current.Value);
     }
 
-    /// <summary>What a constructor throws comes out of the serialiser as it is.</summary>
+    /// <summary>The serializer does not wrap an exception that a constructor throws.</summary>
     [Fact]
-    public async Task A_value_that_its_own_type_refuses_is_rubbish_like_any_other()
+    public async Task A_value_that_its_constructor_rejects_is_reported_as_unreadable()
     {
         await _two.CreateAsync(Path, """{"Amount":-1}"""u8.ToArray(), new() { CreateParents = true });
         await using ISharedValue<Stock> stock = _one.CreateSharedValue(Path, Prices.Default.Stock, new Stock(0));
@@ -139,7 +138,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task Of_two_who_replace_the_same_number_of_a_counter_one_does()
+    public async Task Only_one_of_two_concurrent_replacements_of_a_counter_succeeds()
     {
         IDistributedCounter counter = _one.CreateCounter(Path);
         await using ISharedValue<long> ours = _one.CreateSharedLongCount(Path);
@@ -157,7 +156,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
     }
 
     [Fact]
-    public async Task A_sum_that_does_not_fit_is_refused_and_a_foreign_layout_is_told()
+    public async Task A_counter_rejects_an_overflow_and_data_in_another_layout()
     {
         IDistributedCounter narrow = _one.CreateCounter(Path, CounterLayout.Int32);
         await narrow.SetAsync(int.MaxValue);
@@ -178,7 +177,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
 
 internal sealed record Price(string Currency, int Amount);
 
-/// <summary>A value whose type refuses some numbers.</summary>
+/// <summary>A value whose constructor rejects negative numbers.</summary>
 internal sealed record Stock
 {
     public Stock(int amount)

@@ -3,7 +3,7 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Our server inside the test's process, one per test.</summary>
+/// <summary>Runs each test against its own embedded server.</summary>
 internal sealed class EmbeddedWorld : RecipeWorld
 {
     private readonly List<CoordinationClient> _clients = [];

@@ -9,7 +9,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A client of a <see cref="FakeTree"/> that keeps the contract recipes rely on, with a hook before and after every step.</summary>
+/// <summary>An in-memory client of a <see cref="FakeTree"/>, with a hook before and after every operation.</summary>
 internal sealed class FakeClient : ICoordinationClient
 {
     private readonly FakeTree _tree;
@@ -29,54 +29,54 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>Recipes measure this on their own clock, which is the system's in most tests.</summary>
     public TimeSpan OperationTimeout => Hang.Limit;
 
-    /// <summary>Runs before a step takes effect: the step's name and the path.</summary>
+    /// <summary>Runs before an operation takes effect, and receives the operation's name and path.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? Before { get; set; }
 
     /// <summary>Runs between a write's effect and its reply.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? After { get; set; }
 
-    /// <summary>A znode that the connected server still shows to <see cref="ExistsAsync"/>, though it is gone.</summary>
+    /// <summary>A deleted znode that <see cref="ExistsAsync"/> still returns, as a lagging server would.</summary>
     public Znode? Late { get; set; }
 
-    /// <summary>Runs after a stream has shown its subscriber a state.</summary>
+    /// <summary>Runs after a stream has delivered a state to its subscriber.</summary>
     public Action<object>? Shown { get; set; }
 
-    /// <summary>Guaranteed deletes go on until this is over, as while no server answers.</summary>
+    /// <summary>Guaranteed deletes stay pending until this task completes, as in an outage.</summary>
     public Task Outage { get; set; } = Task.CompletedTask;
 
-    /// <summary>Whether the caller of a guaranteed delete is refused while it goes on, as by servers whose disk is full.</summary>
+    /// <summary>Whether a guaranteed delete throws while it continues in the background, as on servers with a full disk.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Whether reads are refused; streams notice at the next change.</summary>
+    /// <summary>Whether operations throw an access error. Streams fail at the next change.</summary>
     public bool IsDenied { get; set; }
 
-    /// <summary>Every list of children that was handed out, without keeping it alive.</summary>
+    /// <summary>Weak references to every list of children that was returned.</summary>
     public ConcurrentQueue<WeakReference> Lists { get; } = new();
 
-    /// <summary>Whether creates bring the list that was asked for; else it is a step of its own.</summary>
+    /// <summary>Whether a create returns the requested siblings. Otherwise the recipe lists them in a separate step.</summary>
     public bool ListsSiblings { get; set; }
 
-    /// <summary>What streams of single znodes say of their views.</summary>
+    /// <summary>The freshness that streams of single znodes report.</summary>
     public Freshness Freshness { get; set; }
 
-    /// <summary>Declarations of <see cref="HoldSession"/> in force.</summary>
+    /// <summary>The number of undisposed results of <see cref="HoldSession"/>.</summary>
     public int Holds => Volatile.Read(ref _holds);
 
     public SessionInfo Session { get; private set; }
 
     public IObservable<SessionChange> SessionChanges => _changes;
 
-    /// <summary>Ends the session on the server and lets the client notice.</summary>
+    /// <summary>Expires the session on the server and notifies the client.</summary>
     public void ExpireSession()
     {
         EndSessionOnServer();
         NoticeLoss();
     }
 
-    /// <summary>Ends the session on the server; the client does not know yet.</summary>
+    /// <summary>Expires the session on the server without notifying the client.</summary>
     public void EndSessionOnServer() => _tree.End(Session.Id);
 
-    /// <summary>Declares the session lost, as at the local deadline, and goes on to a new one.</summary>
+    /// <summary>Reports the session as lost, as the local deadline does, and starts a new session.</summary>
     public void NoticeLoss()
     {
         SessionInfo old = Session;
@@ -88,8 +88,7 @@ internal sealed class FakeClient : ICoordinationClient
         _changes.OnNext(new(SessionState.Connected, Session));
     }
 
-    /// <summary>Declares the session lost in time, and lets the server end it a moment later.</summary>
-    /// <returns>Completes when the server has ended it.</returns>
+    /// <summary>Reports the session as lost, and expires it on the server shortly afterwards.</summary>
     public async Task NoticeLossInTimeAsync()
     {
         long old = Session.Id;
@@ -98,7 +97,7 @@ internal sealed class FakeClient : ICoordinationClient
         _tree.End(old);
     }
 
-    /// <summary>Loses the connection and finds it again, the session intact.</summary>
+    /// <summary>Disconnects and reconnects without losing the session.</summary>
     public void Flap()
     {
         _changes.OnNext(new(SessionState.Suspended, Session));
@@ -169,7 +168,7 @@ internal sealed class FakeClient : ICoordinationClient
     {
         if (options?.Guaranteed == true)
         {
-            // What somebody else makes meanwhile is left alone.
+            // Remembers the czxid, so that a znode recreated in the meantime is not deleted.
             long meant = _tree.Find(path)?.Stat.Czxid ?? 0;
             Task<bool> deleting = DeleteAfterOutageAsync(path, meant);
             return IsFull ? throw NoRoom(path) : await deleting;
@@ -309,7 +308,7 @@ internal sealed class FakeClient : ICoordinationClient
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>What servers say whose disk is full.</summary>
+    /// <summary>Creates the error that a server with a full disk returns.</summary>
     public static CoordinationException NoRoom(ZnodePath path) => new(ErrorCode.NotReadOnly, "There is no room.", path);
 
     private async Task<bool> DeleteAfterOutageAsync(ZnodePath path, long czxid)

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A transaction on a <see cref="FakeTree"/>: looks first whether all is as it must be, then writes.</summary>
+/// <summary>A transaction on a <see cref="FakeTree"/>. It checks every operation before it applies any.</summary>
 internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnodeTransaction
 {
     private const int AnyVersion = -1;
@@ -57,7 +57,7 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
         _ => ErrorCode.Ok,
     };
 
-    /// <returns>The operation that cannot be, and why; -1 if all have been carried out.</returns>
+    /// <returns>The index and error of the first failing operation, or -1 if all operations were applied.</returns>
     private (int Failed, ErrorCode Error) Write()
     {
         for (int i = 0; i < _operations.Count; i++)

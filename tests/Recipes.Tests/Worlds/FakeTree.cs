@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A tree of znodes in memory, shared by any number of <see cref="FakeClient"/>s. Knows what recipes rely on, and no more.</summary>
+/// <summary>An in-memory tree of znodes, shared by any number of <see cref="FakeClient"/>s. It implements only what recipes need.</summary>
 internal sealed class FakeTree
 {
     private readonly Lock _gate = new();
@@ -41,17 +41,14 @@ internal sealed class FakeTree
         }
     }
 
-    /// <summary>The children with the parent's stat; null if it is absent.</summary>
-    /// <param name="path">The parent.</param>
-    /// <returns>One state of both.</returns>
+    /// <summary>Returns a consistent view of the children and the parent's stat, or null if the parent does not exist.</summary>
     public ZnodeChildren? List(ZnodePath path)
     {
         lock (_gate)
             return Find(path) is { } parent ? new(path, Children(path), parent.Stat) : null;
     }
 
-    /// <summary>Every znode that lives with a session.</summary>
-    /// <returns>Their paths.</returns>
+    /// <summary>Returns the paths of all ephemeral znodes.</summary>
     public IReadOnlyList<string> Ephemerals()
     {
         lock (_gate)
@@ -129,18 +126,14 @@ internal sealed class FakeTree
         }
     }
 
-    /// <summary>Does several things with nobody in between, as a server does a transaction.</summary>
-    /// <typeparam name="T">Of the answer.</typeparam>
-    /// <param name="work">The things.</param>
-    /// <returns>Its answer.</returns>
+    /// <summary>Runs several operations atomically, as a server runs a transaction.</summary>
     public T AtOnce<T>(Func<T> work)
     {
         lock (_gate)
             return work();
     }
 
-    /// <summary>Ends a session as its expiry does.</summary>
-    /// <param name="session">The session.</param>
+    /// <summary>Expires a session and deletes its ephemeral znodes.</summary>
     public void End(long session)
     {
         string[] owned;
@@ -154,8 +147,7 @@ internal sealed class FakeTree
             Delete(path);
     }
 
-    /// <summary>Puts a znode back as it once was, and counts on from there, as servers restored from a backup do.</summary>
-    /// <param name="znode">The znode.</param>
+    /// <summary>Restores an earlier state of a znode and rewinds the zxid, as restoring the servers from a backup does.</summary>
     public void Restore(Znode znode)
     {
         lock (_gate)
@@ -166,9 +158,7 @@ internal sealed class FakeTree
         }
     }
 
-    /// <summary>Sets the counter that the next sequential names come from.</summary>
-    /// <param name="path">The parent.</param>
-    /// <param name="next">The next number.</param>
+    /// <summary>Sets the sequence number of a parent's next sequential child.</summary>
     public void SetSequence(ZnodePath path, int next)
     {
         lock (_gate)

@@ -2,12 +2,14 @@ using System.Collections.Concurrent;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What a waiter was told, at once and in order; <see cref="Progress{T}"/> would leave the order to the pool.</summary>
+/// <summary>
+/// Records a waiter's queue positions synchronously. <see cref="Progress{T}"/> would report them on the thread pool, in any order.
+/// </summary>
 internal sealed class Positions : IProgress<int>
 {
     private readonly ConcurrentQueue<int> _all = new();
 
-    /// <summary>Everything but the end of the wait, of which it may or may not hear.</summary>
+    /// <summary>The positions other than 0, which may or may not be reported.</summary>
     public IEnumerable<int> WhileWaiting => _all.Where(static position => position > 0);
 
     public void Report(int value) => _all.Enqueue(value);

@@ -2,14 +2,13 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What all contract suites begin with: two clients of one tree.</summary>
-/// <param name="world">Where it runs.</param>
+/// <summary>The base class of the contract suites. It provides two clients of the same tree.</summary>
 public abstract class RecipeContract(RecipeWorld world) : IAsyncLifetime
 {
     private protected ICoordinationClient _one = null!;
     private protected ICoordinationClient _two = null!;
 
-    /// <summary>Where it runs.</summary>
+    /// <summary>The fixture that provides the server and its clients.</summary>
     protected RecipeWorld World { get; } = world;
 
     public async ValueTask InitializeAsync()

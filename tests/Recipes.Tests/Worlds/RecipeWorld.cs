@@ -3,30 +3,22 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Where a contract suite runs: any number of clients of one tree whose sessions can be ended.</summary>
+/// <summary>The fixture of a contract suite. It creates clients of one tree and can expire their sessions.</summary>
 public abstract class RecipeWorld : IAsyncDisposable
 {
-    /// <summary>Makes a connected client with a session of its own; the world disposes it.</summary>
-    /// <returns>The client.</returns>
+    /// <summary>Creates a connected client with its own session. The fixture disposes it.</summary>
     public abstract Task<ICoordinationClient> ConnectAsync();
 
-    /// <summary>Ends the present session of a client, so that its ephemeral znodes go.</summary>
-    /// <param name="client">The client.</param>
-    /// <returns>Completes when the server has ended it; the client may not know yet.</returns>
+    /// <summary>Expires a client's current session on the server. The client may not have noticed when the task completes.</summary>
     public abstract Task EndSessionAsync(ICoordinationClient client);
 
     public abstract ValueTask DisposeAsync();
 
-    /// <summary>Waits until a condition holds.</summary>
-    /// <param name="condition">The condition; asked again and again.</param>
-    /// <param name="what">Says what was waited for if it never came.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Polls until a condition holds. <paramref name="what"/> describes the condition in the failure message.</summary>
     public static Task UntilAsync(Func<Task<bool>> condition, string what) =>
         Eventually.HoldsAsync(condition, Hang.Limit, () => $"it never came to this: {what}.");
 
     /// <summary>Waits until a token is cancelled.</summary>
-    /// <param name="token">The token.</param>
-    /// <returns>A task.</returns>
     public static async Task UntilCancelledAsync(CancellationToken token)
     {
         var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -34,10 +26,7 @@ public abstract class RecipeWorld : IAsyncDisposable
         await cancelled.Task.WaitAsync(Hang.Limit, CancellationToken.None);
     }
 
-    /// <summary>The children of a path; empty if it is absent.</summary>
-    /// <param name="client">A client.</param>
-    /// <param name="path">The path.</param>
-    /// <returns>Their names.</returns>
+    /// <summary>Returns the names of a znode's children, or an empty list if the znode does not exist.</summary>
     public static async Task<IReadOnlyList<string>> ChildrenAsync(ICoordinationClient client, string path)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -51,16 +40,12 @@ public abstract class RecipeWorld : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a path has a number of children.</summary>
-    /// <param name="client">A client.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="count">The number.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Waits until a znode has the given number of children.</summary>
     public static Task UntilChildrenAsync(ICoordinationClient client, string path, int count) =>
         UntilAsync(async () => (await ChildrenAsync(client, path)).Count == count, $"{path} has {count} children");
 }
 
-/// <summary>The world in memory.</summary>
+/// <summary>A fixture with an in-memory tree instead of a server.</summary>
 internal sealed class FakeWorld : RecipeWorld
 {
     private readonly List<FakeClient> _clients = [];

@@ -6,26 +6,22 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Ends sessions from outside on any server: by taking them over and closing them. It learns their passwords from the handshakes that
-/// pass a proxy.
+/// Ends sessions on any server by connecting to them and closing them. It reads their passwords from the handshakes that pass through a
+/// proxy.
 /// </summary>
 internal sealed class SessionEnder
 {
     private readonly string _server;
     private readonly ConcurrentDictionary<long, byte[]> _passwords = new();
 
-    /// <summary>Listens to a proxy.</summary>
-    /// <param name="server">The server behind it.</param>
-    /// <param name="proxy">The proxy.</param>
+    /// <summary>Records the session passwords that pass through a proxy in front of the server.</summary>
     public SessionEnder(string server, FaultProxy proxy)
     {
         _server = server;
         proxy.Filter = Learn;
     }
 
-    /// <summary>Ends a session.</summary>
-    /// <param name="session">Its id.</param>
-    /// <returns>Completes when the server has ended it; its client may not know yet.</returns>
+    /// <summary>Ends a session on the server. Its client may not have noticed when the task completes.</summary>
     public async Task EndAsync(long session)
     {
         while (true)
@@ -39,7 +35,7 @@ internal sealed class SessionEnder
             }
             catch (IOException)
             {
-                // Closed without an answer, or the client took its session back: the next handshake tells.
+                // The server closed without responding, or the client took its session back. The next handshake shows which.
             }
         }
     }
