@@ -2,10 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Requests whose caller has given up.</summary>
+/// <summary>Requests that their caller has cancelled.</summary>
 public sealed class AbandonedRequestTests
 {
-    /// <summary>A session is lost and the next one connected before the pool comes to the callbacks of the token.</summary>
+    /// <summary>A session can be lost and the next one connected before the thread pool runs the token's callbacks.</summary>
     [Fact]
     public async Task A_cancelled_request_is_not_sent_however_late_the_tokens_callbacks_run()
     {

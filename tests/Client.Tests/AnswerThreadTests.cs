@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What follows an answer may run on the session's thread, and must not be able to hold the session.</summary>
+/// <summary>A caller's continuation may run on the session's I/O thread, but must not be able to block the session.</summary>
 public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixture>
 {
     private const string SessionThread = "coordination client";
@@ -11,7 +11,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_lone_caller_goes_on_where_his_answer_was_read()
+    public async Task A_single_callers_continuation_runs_on_the_session_thread()
     {
         await using CoordinationClient client = server.Connect();
         await client.ConnectAsync(Cancelled);
@@ -32,12 +32,12 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     }
 
     [Fact]
-    public async Task Several_callers_go_on_side_by_side()
+    public async Task Continuations_of_several_callers_run_in_parallel()
     {
         await using CoordinationClient client = server.Connect();
         await client.ConnectAsync(Cancelled);
 
-        // Each waits on its thread for the other one to arrive: on one thread, the second never would.
+        // Each caller blocks until the other arrives, which would deadlock if they shared a thread.
         for (int i = 0; i < 20; i++)
         {
             using var both = new Barrier(2);
@@ -51,7 +51,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     }
 
     [Fact]
-    public async Task Whoever_blocks_after_an_answer_is_answered_all_the_same()
+    public async Task A_continuation_that_blocks_on_another_call_still_gets_its_response()
     {
         await using CoordinationClient client = server.Connect();
         await client.ConnectAsync(Cancelled);
@@ -67,7 +67,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     }
 
     [Fact]
-    public async Task Whoever_blocks_for_good_keeps_a_thread_and_not_the_session()
+    public async Task A_continuation_that_blocks_forever_does_not_stop_the_session()
     {
         var clock = new ObservedTimeProvider();
         await using CoordinationClient client = server.Connect(clock: clock);
@@ -102,7 +102,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     }
 
     [Fact]
-    public async Task Nobody_is_forgotten_while_threads_come_and_go()
+    public async Task Every_call_and_watch_completes_while_the_session_thread_is_replaced()
     {
         await using CoordinationClient client = server.Connect();
         await client.ConnectAsync(Cancelled);

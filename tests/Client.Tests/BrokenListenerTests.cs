@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What the application's listeners do is not the client's business, though the runtime calls them on the client's own thread.</summary>
+/// <summary>The client tolerates metric and activity listeners that throw, although they run on its I/O thread.</summary>
 public sealed class BrokenListenerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -14,7 +14,7 @@ public sealed class BrokenListenerTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_outlives_a_lost_session_though_every_measurement_throws()
+    public async Task A_client_recovers_from_a_lost_session_when_the_meter_listener_throws()
     {
         await using ServiceProvider meters = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = meters.GetRequiredService<IMeterFactory>();
@@ -45,7 +45,7 @@ public sealed class BrokenListenerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_call_has_its_answer_though_its_span_throws(bool atStart)
+    public async Task A_call_succeeds_when_the_activity_listener_throws(bool atStart)
     {
         using Activity test = new Activity("test").Start();
         void ThrowIfOurs(Activity span, bool isStart)

@@ -3,13 +3,13 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Streams whose reading is overtaken by what happens.</summary>
+/// <summary>Streams whose read is interrupted by a disconnect or a concurrent change.</summary>
 public sealed class BrokenReadTests
 {
     private static readonly ZnodeStat Stat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
     [Fact]
-    public async Task A_view_is_suspended_at_once_though_it_was_being_read()
+    public async Task A_view_is_suspended_at_once_when_the_connection_breaks_during_a_read()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -24,7 +24,7 @@ public sealed class BrokenReadTests
     }
 
     [Fact]
-    public async Task So_is_a_tree()
+    public async Task A_tree_is_suspended_at_once_when_the_connection_breaks_during_a_read()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -39,9 +39,9 @@ public sealed class BrokenReadTests
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Suspended);
     }
 
-    /// <summary>On a server without recursive watches: a list that was refused has left no watch.</summary>
+    /// <summary>The server has no recursive watches, and a listing that fails with NoNode sets no watch.</summary>
     [Fact]
-    public async Task A_root_that_is_made_between_its_list_and_its_data_is_listed_again()
+    public async Task A_root_created_between_listing_and_reading_it_is_listed_again()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -57,7 +57,7 @@ public sealed class BrokenReadTests
         await changes.UntilAsync(static change => change.Path == "/x/child");
     }
 
-    /// <summary>The next connection is taken by the system, and nobody answers it.</summary>
+    /// <summary>Breaks the connection during a read. The next connection stays in the listen backlog and gets no response.</summary>
     private static async Task ChangeAndBreakAsync(ScriptedServer.Peer peer)
     {
         await peer.ReplyAsync(WellKnownXid.Notification, new WatcherEvent(WatchEventType.NodeDataChanged, EventState.SyncConnected, "/x"), zxid: -1);

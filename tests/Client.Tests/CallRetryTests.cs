@@ -5,7 +5,7 @@ using Polly.Retry;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>How often is the application's choice; which calls is not.</summary>
+/// <summary>The client decides which calls are safe to retry. The application's pipeline decides how many times.</summary>
 public sealed class CallRetryTests
 {
     private int _retries;
@@ -13,7 +13,7 @@ public sealed class CallRetryTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_call_that_the_server_did_not_begin_is_made_again_as_often_as_the_pipeline_wants()
+    public async Task A_throttled_call_is_retried_as_the_pipeline_specifies()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = ClientOf(server);
@@ -33,7 +33,7 @@ public sealed class CallRetryTests
     }
 
     [Fact]
-    public async Task A_write_that_may_have_happened_is_never_the_pipelines_to_repeat()
+    public async Task A_write_with_an_unknown_outcome_is_never_retried_by_the_pipeline()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = ClientOf(server);
@@ -45,7 +45,7 @@ public sealed class CallRetryTests
         Assert.Equal(0, _retries);
     }
 
-    /// <summary>A pipeline that repeats whatever fails, twice.</summary>
+    /// <summary>Creates a client whose pipeline retries every failure twice.</summary>
     private CoordinationClient ClientOf(ScriptedServer server) => TestClient.From(
         new() { ConnectionString = server.ConnectionString },
         new()

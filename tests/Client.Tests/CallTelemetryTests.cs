@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>An answer is no error, and an error says which.</summary>
+/// <summary>Spans and metrics report only real failures as errors, and name the error.</summary>
 public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
 {
     private readonly OurFixture _server;
@@ -54,7 +54,7 @@ public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
     }
 
     [Fact]
-    public async Task What_the_caller_asked_for_is_no_error()
+    public async Task Expected_results_such_as_a_missing_znode_are_not_recorded_as_errors()
     {
         await using CoordinationClient client = NewClient(_server.ConnectionString);
 
@@ -78,7 +78,7 @@ public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("localhost")]
-    public async Task A_refusal_says_what_it_is_and_a_span_who_was_asked(string host)
+    public async Task A_failed_call_records_the_error_type_and_the_server(string host)
     {
         int port = IPEndPoint.Parse(_server.ConnectionString).Port;
         await using CoordinationClient client = NewClient($"{host}:{port}");

@@ -39,7 +39,7 @@ public sealed class ChrootWatchTests(OurFixture server) : IClassFixture<OurFixtu
     }
 
     [Fact]
-    public async Task Tree_reports_the_root_once_and_a_wait_for_its_deletion_goes_on()
+    public async Task Tree_reports_the_root_once_and_a_wait_for_its_deletion_never_completes()
     {
         await using CoordinationClient client = server.Connect(chroot: _chroot.Value);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);

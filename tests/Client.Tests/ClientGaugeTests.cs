@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What a listener reads of a client at any moment.</summary>
+/// <summary>The values that a meter listener reads from a client.</summary>
 public sealed class ClientGaugeTests : IDisposable
 {
     private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
@@ -42,7 +42,7 @@ public sealed class ClientGaugeTests : IDisposable
     }
 
     [Fact]
-    public async Task State_time_left_and_watches_can_be_read_until_the_client_is_closed()
+    public async Task State_remaining_time_and_watch_count_are_reported_until_the_client_is_disposed()
     {
         var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
@@ -70,14 +70,14 @@ public sealed class ClientGaugeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lost_answer_to_a_heartbeat_is_no_unknown_outcome()
+    public async Task A_lost_heartbeat_response_is_not_counted_as_an_unknown_outcome()
     {
         await using var server = new ScriptedServer();
         await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { MeterFactory = Factory });
         Task<ZnodeStat> writing;
         using (client.HoldSession())
         {
-            // A session that was resumed is confirmed at once while it is held.
+            // A held session sends a quorum heartbeat as soon as it is resumed.
             Task connecting = client.ConnectAsync(Cancellation).AsTask();
             (await server.AcceptSessionAsync()).Dispose();
             await connecting;

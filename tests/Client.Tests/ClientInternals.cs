@@ -2,10 +2,10 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What lies behind a client's public members.</summary>
+/// <summary>Helpers for tests that use a client's internal state.</summary>
 internal static class ClientInternals
 {
-    /// <summary>A timeout that a test can pass many times before any other timeout fires.</summary>
+    /// <summary>A timeout that a test can let elapse many times before any other timeout fires.</summary>
     public static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Waits until the client reports a reason for not being connected.</summary>

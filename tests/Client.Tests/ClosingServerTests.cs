@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server that closes the connection on an operation that it does not know, played by a proxy in front of a real one.</summary>
+/// <summary>A proxy in front of a real server imitates a server that closes the connection on an unknown operation.</summary>
 public sealed class ClosingServerTests : IAsyncLifetime
 {
     private const int Tries = 3;

@@ -43,7 +43,7 @@ public sealed class ConnectionStringTests
     [InlineData("a:2181/${CHROOT}", "/${CHROOT}")]
     [InlineData("a:2181/app\u00a0", "/app\\u00A0")]
     [InlineData("a:2181/app\u200b", "/app\\u200B")]
-    public void Doubtful_chroot_is_rejected_with_the_path_that_it_used_to_mean(string text, string path)
+    public void Suspicious_chroot_is_rejected_and_the_message_shows_the_parsed_path(string text, string path)
     {
         string message = Rejection(text);
 

@@ -3,14 +3,16 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Who waits for a znode's end waits for that of the znode that he has seen.</summary>
+/// <summary>A wait for a deletion refers to the znode that the caller has seen.</summary>
 public sealed class DeletionWaitTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>A barrier that is opened and closed again while somebody arrives: the watch of an earlier one tells him of the opening.</summary>
+    /// <summary>
+    /// A barrier opens and closes again while a waiter arrives, and an earlier waiter's watch delivers the deletion event.
+    /// </summary>
     [Fact]
-    public async Task An_event_from_before_the_first_look_does_not_end_the_wait()
+    public async Task A_deletion_event_from_before_the_first_read_does_not_end_the_wait()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

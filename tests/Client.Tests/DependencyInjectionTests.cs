@@ -11,13 +11,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A client out of a container.</summary>
+/// <summary>Resolves the client from a service container.</summary>
 public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<OurFixture>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_client_is_one_and_adding_it_twice_is_harmless()
+    public async Task Adding_the_client_twice_registers_it_once_and_merges_the_options()
     {
         var services = new ServiceCollection();
         services.AddCoordination(server.ConnectionString);
@@ -45,7 +45,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
-    public async Task Options_are_bound_from_configuration_and_refused_at_start()
+    public async Task Invalid_options_bound_from_configuration_are_rejected_at_startup()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
@@ -64,7 +64,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
-    public async Task Without_a_connection_string_the_start_says_so()
+    public async Task Startup_without_a_connection_string_fails_and_names_the_cause()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Services.AddCoordination();
@@ -76,7 +76,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
-    public async Task To_follow_the_ensemble_is_refused_at_start_to_a_client_that_code_alone_encrypts()
+    public async Task FollowEnsemble_with_TLS_configured_in_code_is_rejected_at_startup()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Services.AddCoordination(static options =>
@@ -110,7 +110,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
-    public async Task The_host_can_wait_for_the_connection_and_health_follows_it()
+    public async Task The_host_can_wait_for_the_connection_and_then_reports_healthy()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Services.AddCoordination(options =>
@@ -131,7 +131,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
-    public async Task Each_client_has_a_health_check_of_its_own_however_often_it_is_added()
+    public async Task Each_client_has_exactly_one_health_check()
     {
         var services = new ServiceCollection();
         services.AddLogging();
@@ -146,7 +146,7 @@ public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_client_is_made_from_a_named_connection_string_with_everything_on()
+    public async Task A_client_from_a_named_connection_string_has_health_checks_and_tracing_unless_disabled()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>

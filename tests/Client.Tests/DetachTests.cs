@@ -3,13 +3,13 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A session that is handed over takes nothing along that nobody could remove.</summary>
+/// <summary>A detached session carries no state that the next client could not clean up.</summary>
 public sealed class DetachTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Who_holds_the_session_at_the_last_moment_keeps_it()
+    public async Task A_session_hold_taken_while_the_detach_is_queued_fails_the_detach()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -30,7 +30,7 @@ public sealed class DetachTests
     }
 
     [Fact]
-    public async Task What_is_asked_for_behind_the_end_is_not_sent()
+    public async Task A_request_made_after_the_detach_is_not_sent()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -54,7 +54,7 @@ public sealed class DetachTests
         return peer;
     }
 
-    /// <summary>Keeps the session's thread in its turn, so that what comes meanwhile meets in the next one.</summary>
+    /// <summary>Blocks the I/O thread, so that the next loop iteration processes everything queued in the meantime together.</summary>
     private sealed class BusySession : IDisposable
     {
         private readonly ManualResetEventSlim _goOn = new();
@@ -76,7 +76,7 @@ public sealed class DetachTests
 
         public void GoOn() => _goOn.Set();
 
-        // The session's thread may still wake from it.
+        // The event is not disposed, because the I/O thread may still be waking from it.
         public void Dispose() => GoOn();
     }
 }

@@ -4,14 +4,14 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Thousands of calls in flight while the connection goes, and the client with it: every call ends.</summary>
+/// <summary>Every call completes when the connection breaks and the client is disposed with thousands of calls in flight.</summary>
 public sealed class DisposeRaceTests
 {
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
     [InlineData(40)]
-    public async Task Every_call_ends_when_the_client_is_disposed_in_the_middle_of_a_break(int milliseconds)
+    public async Task Every_call_completes_when_the_client_is_disposed_during_a_disconnect(int milliseconds)
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, cancellation);
@@ -31,7 +31,7 @@ public sealed class DisposeRaceTests
             2 => client.TryGetAsync("/x", some.Token).AsTask(),
             _ => (Task)client.TrySetAsync("/x", new byte[10], expectedVersion: 7, some.Token).AsTask(),
         })];
-        // The moment of the cut is what varies here; nothing is awaited by this delay.
+        // This delay only varies the moment of the disconnect. It does not wait for any event.
         await Task.Delay(milliseconds, cancellation);
         proxy.CutAll();
         Task cancelling = some.CancelAsync();

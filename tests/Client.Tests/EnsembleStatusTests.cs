@@ -16,7 +16,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     private static readonly EnsembleStatusOptions Hasty = new() { Timeout = TimeSpan.FromMilliseconds(50) };
 
     [Fact]
-    public async Task A_standalone_server_reports_its_status_and_a_stopped_one_the_reason()
+    public async Task Status_includes_a_standalone_server_and_the_reason_why_another_is_unreachable()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         string stopped = $"127.0.0.1:{LoopbackPort.Free()}";
@@ -119,7 +119,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     [Theory]
     [InlineData("This ZooKeeper instance is not currently serving requests\n", ServerRole.NotServing)]
     [InlineData("HTTP/1.1 400 Bad Request\r\n", ServerRole.Unreachable)]
-    public void A_reply_without_a_status_has_a_reason(string reply, ServerRole role)
+    public void A_reply_without_a_status_is_reported_with_a_reason(string reply, ServerRole role)
     {
         EnsembleServer server = StatusReplies.ParseStatus(new() { Address = "zk1:2181" }, reply);
 

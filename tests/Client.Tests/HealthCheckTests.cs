@@ -4,11 +4,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server that has lost its ensemble keeps the connection and answers no transaction.</summary>
+/// <summary>
+/// The health check detects a server that has lost its quorum, which keeps the connection but responds to no transaction.
+/// </summary>
 public sealed class HealthCheckTests
 {
     [Fact]
-    public async Task A_connection_behind_which_no_quorum_answers_is_not_healthy()
+    public async Task A_connection_to_a_server_without_a_quorum_is_degraded()
     {
         var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
@@ -29,11 +31,11 @@ public sealed class HealthCheckTests
         Assert.Equal(OpCode.Multi, (await peer.ReadRequestAsync()).Header.Type);
     }
 
-    /// <summary>The connected server says these by itself, whether or not it has a quorum.</summary>
+    /// <summary>The connected server returns these errors itself, whether or not it has a quorum.</summary>
     [Theory]
     [InlineData(ErrorCode.ThrottledOp)]
     [InlineData(ErrorCode.NotReadOnly)]
-    public async Task A_refusal_is_not_taken_for_the_answer_of_a_quorum(ErrorCode refusal)
+    public async Task A_rejected_quorum_check_is_reported_as_degraded(ErrorCode refusal)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -73,7 +75,7 @@ public sealed class HealthCheckTests
     }
 
     [Fact]
-    public async Task A_quorum_is_asked_only_when_nothing_else_has_told_of_it_lately_and_once_for_all_checks()
+    public async Task Concurrent_checks_share_one_quorum_request_and_skip_it_after_a_recent_confirmation()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         var clock = new ObservedTimeProvider();
@@ -83,7 +85,7 @@ public sealed class HealthCheckTests
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
         await connecting;
 
-        // The session is new: a quorum has just made it.
+        // Creating the session has just proved that there is a quorum.
         Assert.Equal([HealthStatus.Healthy], await CheckAsync(client, times: 1));
         await NothingWasAskedAsync(peer, client);
 

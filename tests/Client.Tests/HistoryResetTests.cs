@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server comes back with less than a client has seen: from an old backup, or from an empty disk.</summary>
+/// <summary>A server restarts with older data than the client has seen, from a backup or from an empty disk.</summary>
 public sealed class HistoryResetTests
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(1);
@@ -18,7 +18,7 @@ public sealed class HistoryResetTests
     private readonly FakeTimeProvider _serverClock = new();
 
     [Fact]
-    public async Task The_application_hears_that_the_servers_data_was_replaced()
+    public async Task The_application_is_notified_that_the_servers_data_was_replaced()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = _serverClock }, stop);
@@ -44,7 +44,7 @@ public sealed class HistoryResetTests
     }
 
     [Fact]
-    public async Task While_the_server_refuses_the_exception_says_why_that_may_be()
+    public async Task A_call_rejected_by_a_server_with_older_data_names_the_likely_cause()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = _serverClock }, stop);
@@ -62,7 +62,7 @@ public sealed class HistoryResetTests
     }
 
     [Fact]
-    public void A_server_that_was_only_out_of_reach_has_lost_nothing()
+    public void A_server_that_was_only_unreachable_is_not_treated_as_reset()
     {
         SeenHistory seen = new(TimeSpan.FromSeconds(10));
         seen.Answered(42);
@@ -79,14 +79,14 @@ public sealed class HistoryResetTests
     }
 
     /// <summary>
-    /// Zxids are given out again: the same one, or a lower one, for another znode of the name; the same one for what was written behind the end of
-    /// a backup.
+    /// After a reset, zxids are reused. A different znode with the same name can have the same or a lower zxid, and so can a write made
+    /// after the backup.
     /// </summary>
     [Theory]
     [InlineData(5, 200, true)]
     [InlineData(4, 200, true)]
     [InlineData(5, 100, false)]
-    public void A_tree_shows_other_data_though_its_zxid_is_no_newer(long created, long createdAt, bool isAnother)
+    public void A_tree_reports_replaced_data_even_if_its_zxid_is_not_newer(long created, long createdAt, bool isAnother)
     {
         TreeCopy copy = new();
         List<TreeChange> changes = [];
@@ -104,9 +104,9 @@ public sealed class HistoryResetTests
             new() { ["/x"] = new("/x", new[] { data }, new(czxid, 5, ctime, ctime, 0, 0, 0, 0, 1, 0, czxid)) };
     }
 
-    /// <summary>Replaced data brings all changes at once, and beyond what is kept apart they are merged.</summary>
+    /// <summary>Replaced data produces all changes at once, and changes beyond the buffer size are merged.</summary>
     [Fact]
-    public void A_slow_subscriber_of_a_tree_sees_too_that_the_znode_under_the_same_zxid_is_another_one()
+    public void A_slow_tree_subscriber_sees_a_znode_with_a_reused_zxid_as_recreated()
     {
         PullObserver<TreeChange> subscriber = new();
         TreeDelivery delivery = new(bound: 1, subscriber, NullLogger.Instance, static () => { });
@@ -121,7 +121,7 @@ public sealed class HistoryResetTests
     }
 
     [Fact]
-    public void A_subscriber_of_a_znode_sees_that_the_one_under_the_same_zxid_is_another_one()
+    public void A_znode_subscriber_sees_a_znode_with_a_reused_zxid_as_recreated()
     {
         PullObserver<ZnodeView> subscriber = new();
         ViewDelivery<ZnodeView> delivery = new(ZnodeViewTraits.Instance, subscriber, NullLogger.Instance, static () => { });
@@ -136,9 +136,11 @@ public sealed class HistoryResetTests
         Assert.Equal(["absent", "made at 200"], seen);
     }
 
-    /// <summary>The znode found is older than what the client had seen, but only by its number. It may still be the one that was meant.</summary>
+    /// <summary>
+    /// The znode has a lower zxid than the client had seen, but zxids from before the reset cannot show whether it is the same znode.
+    /// </summary>
     [Fact]
-    public async Task A_guaranteed_delete_leaves_alone_what_stands_in_replaced_data()
+    public async Task A_guaranteed_delete_does_not_delete_a_znode_in_replaced_data()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -149,13 +151,15 @@ public sealed class HistoryResetTests
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 78, new byte[16], false));
         await ShowAsync(replaced, StatOf(8));
 
-        // Otherwise it would wait for the answer to its delete.
+        // If the client sent the delete, it would wait for the response and this call would time out.
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => deleting.WaitAsync(Hang.Limit, stop));
     }
 
-    /// <summary>The servers' own minimum has made the session longer than the refusals last, and the backup has it.</summary>
+    /// <summary>
+    /// The server's minimum timeout makes the session outlast the rejected handshakes, and the backup contains the session.
+    /// </summary>
     [Fact]
-    public async Task A_guaranteed_delete_goes_on_in_replaced_data_for_what_the_clients_session_owns()
+    public async Task A_guaranteed_delete_still_deletes_its_sessions_ephemeral_in_replaced_data()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -173,9 +177,9 @@ public sealed class HistoryResetTests
         Assert.True(client.Session.HistoryWasReset);
     }
 
-    /// <summary>A lock is given back while the disks are full, and the operators make room with a backup that has the session.</summary>
+    /// <summary>A lock is released while the disks are full, and the operators then restore a backup that contains the session.</summary>
     [Fact]
-    public async Task So_does_one_that_the_servers_had_refused()
+    public async Task A_previously_rejected_guaranteed_delete_is_retried_in_replaced_data()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -197,7 +201,7 @@ public sealed class HistoryResetTests
     private CoordinationClient NewClient(ScriptedServer server) =>
         TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);
 
-    /// <summary>Lets a client see a znode and delete it; the connection breaks before the answer, or behind a refusal.</summary>
+    /// <summary>Reads a znode and starts to delete it. The connection breaks before the response, or after the given error.</summary>
     private static async Task<Task<bool>> BeginDeleteAsync(ScriptedServer server, CoordinationClient client, ErrorCode? refusal = null)
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
@@ -217,7 +221,7 @@ public sealed class HistoryResetTests
         return deleting;
     }
 
-    /// <summary>Answers what a delete asks before it goes on.</summary>
+    /// <summary>Responds to the sync and exists requests that a guaranteed delete sends before a retry.</summary>
     private static async Task ShowAsync(ScriptedServer.Peer peer, ZnodeStat stat)
     {
         (RequestHeader sync, _) = await peer.ReadRequestAsync();
@@ -227,7 +231,9 @@ public sealed class HistoryResetTests
         Assert.Equal((OpCode.Sync, OpCode.Exists), (sync.Type, exists.Type));
     }
 
-    /// <summary>What a server does that does not know what the client has seen, and of sessions the given one at most.</summary>
+    /// <summary>
+    /// Imitates a server with older data, which knows only the given session. It rejects handshakes until the client offers zxid 0.
+    /// </summary>
     private async Task<ScriptedServer.Peer> RefuseUntilBegunAnewAsync(ScriptedServer server, long session = 0)
     {
         for (int connection = 1; ; connection++)

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What can be measured is what the documentation says, and nothing is if that is wished.</summary>
+/// <summary>The instruments match the documentation, and telemetry can be disabled.</summary>
 public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixture>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -40,7 +40,7 @@ public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixtur
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Recipes_are_as_silent_as_their_client(bool silent)
+    public async Task Disabling_the_clients_telemetry_also_disables_that_of_its_recipes(bool silent)
     {
         var services = new ServiceCollection();
         services.AddCoordination(options =>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What the application's logger does is not the session's business.</summary>
+/// <summary>A logger that blocks or throws does not affect the session.</summary>
 public sealed class LoggerTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>
-/// Servers older than the client needs. Apache's answer what they do not know at once, in front of older requests, and close the connection.
+/// Servers that are too old for an operation. Apache's server rejects an unknown operation at once, ahead of earlier requests, and closes
+/// the connection.
 /// </summary>
 public sealed class OldServerTests
 {
@@ -14,7 +15,7 @@ public sealed class OldServerTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whoever_creates_hears_which_version_it_takes_though_an_older_request_is_not_answered_yet()
+    public async Task An_unsupported_create_reports_the_required_version_and_an_earlier_read_is_retried()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -36,7 +37,7 @@ public sealed class OldServerTests
     }
 
     [Fact]
-    public async Task The_log_names_a_server_that_refuses_what_nobody_waits_for()
+    public async Task An_unsupported_background_request_is_logged_with_the_servers_address()
     {
         var logger = new FakeLogger();
         await using var server = new ScriptedServer();
@@ -56,11 +57,11 @@ public sealed class OldServerTests
         Assert.Contains(server.ConnectionString, await logger.WaitForAsync("Upgrade it to ZooKeeper 3.5"), StringComparison.Ordinal);
     }
 
-    /// <summary>Newer servers refuse them too, unless they are told to take them.</summary>
+    /// <summary>Newer servers also reject a time to live unless extended types are enabled.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_refused_time_to_live_is_not_blamed_on_the_age_alone(bool survivesLostReply)
+    public async Task A_rejected_time_to_live_suggests_enabling_extended_types(bool survivesLostReply)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

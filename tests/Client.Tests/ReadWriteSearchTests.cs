@@ -8,11 +8,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The search for a server with a quorum, by a client that one without is serving.</summary>
+/// <summary>A client of a read-only server searches for a server with a quorum.</summary>
 public sealed class ReadWriteSearchTests
 {
     [Fact]
-    public async Task The_search_goes_on_though_the_applications_settings_for_tls_fail_once()
+    public async Task The_search_continues_after_the_applications_TLS_callback_throws()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Hang.Limit);

@@ -36,7 +36,7 @@ public sealed class RealDeadlineTests
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.NoNode);
         await reading;
 
-        // A lone caller goes on on the session's thread, which is to sleep now.
+        // A single caller continues on the I/O thread. Leave that thread, so that it can go to sleep.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);

@@ -4,14 +4,14 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>After a break the next server may refuse to watch what the last one watched.</summary>
+/// <summary>After a reconnect, the new server may reject watches that the previous one accepted.</summary>
 public sealed class RefusedWatchTests
 {
     private const long Old = 1;
     private const long New = 7;
 
     [Fact]
-    public async Task A_tree_that_a_busy_server_does_not_watch_is_watched_and_read_once_more()
+    public async Task A_tree_whose_watch_restore_is_throttled_is_watched_and_read_again()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -28,9 +28,11 @@ public sealed class RefusedWatchTests
         await changes.UntilAsync(static change => change.After?.Stat.Mzxid == New);
     }
 
-    /// <summary>As ZooKeeper 3.5 does, to which a client may come while the servers are upgraded one by one: it answers, and closes.</summary>
+    /// <summary>
+    /// ZooKeeper 3.5 responds with an error and closes the connection. A client can reach such a server during a rolling upgrade.
+    /// </summary>
     [Fact]
-    public async Task A_server_that_knows_no_such_watches_is_asked_for_them_once_in_each_way()
+    public async Task A_server_without_recursive_watches_receives_each_unsupported_request_once()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -59,8 +61,8 @@ public sealed class RefusedWatchTests
         return changes;
     }
 
-    /// <summary>Answers whatever is asked about one znode without children, until the connection ends.</summary>
-    /// <returns>The request that the server did not know, and closed for; null if the client or the test has closed.</returns>
+    /// <summary>Responds to every request about one znode without children, until the connection closes.</summary>
+    /// <returns>The request that was rejected as unimplemented, or null if the client or the test closed the connection.</returns>
     private static async Task<OpCode?> AnswerAsync(ScriptedServer.Peer peer, Func<long> mzxid, Func<OpCode, ErrorCode> judge)
     {
         try

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Writes that servers refuse: some for the time being, because their disk is full or they have no quorum.</summary>
+/// <summary>Writes that servers reject, in some cases temporarily because of a full disk or a lost quorum.</summary>
 public sealed class RefusedWriteTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -15,7 +15,7 @@ public sealed class RefusedWriteTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_guaranteed_delete_tells_its_caller_of_the_refusal_and_goes_on()
+    public async Task A_rejected_guaranteed_delete_throws_and_retries_in_the_background()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
@@ -28,7 +28,7 @@ public sealed class RefusedWriteTests
         Assert.Equal(ErrorCode.NotReadOnly, refusal.Code);
         Assert.Equal(1, client.PendingGuaranteedDeletes);
 
-        // A server without a quorum refuses this already.
+        // A server without a quorum rejects even the sync.
         await _clock.AdvanceToTimerAsync(RetryPause);
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), ErrorCode.NotReadOnly);
         await _clock.AdvanceToTimerAsync(RetryPause);
@@ -38,11 +38,11 @@ public sealed class RefusedWriteTests
         await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Hang.Limit, static () => "it is still pending", Cancellation);
     }
 
-    /// <summary>The client's own next znode is let alone; one that was newer than the call, but there when it was refused, is not.</summary>
+    /// <summary>A later znode of the same client is kept. A znode created after the call but before the rejection is deleted.</summary>
     [Theory]
     [InlineData(9, 77, false)]
     [InlineData(4, 0, true)]
-    public async Task A_refused_delete_is_after_what_was_there_when_it_was_refused(long created, long owner, bool isDeleted)
+    public async Task A_rejected_guaranteed_delete_targets_the_znode_that_existed_at_the_rejection(long created, long owner, bool isDeleted)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
@@ -61,9 +61,9 @@ public sealed class RefusedWriteTests
         await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Hang.Limit, static () => "it is still pending", Cancellation);
     }
 
-    /// <summary>A new znode of the name has that version again.</summary>
+    /// <summary>A new znode with the same name could have the same version.</summary>
     [Fact]
-    public async Task A_guaranteed_delete_looks_before_it_is_sent_again_even_with_a_version()
+    public async Task A_guaranteed_delete_with_a_version_still_checks_the_znode_before_a_retry()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -80,7 +80,7 @@ public sealed class RefusedWriteTests
     }
 
     [Fact]
-    public async Task Of_deletes_of_one_znode_that_are_refused_again_and_again_one_goes_on()
+    public async Task Repeatedly_rejected_deletes_of_one_znode_are_merged_into_one()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
@@ -99,9 +99,9 @@ public sealed class RefusedWriteTests
         await refusing;
     }
 
-    /// <summary>The next client could not remove what the delete is after.</summary>
+    /// <summary>The next client would not know that it has to delete the znode.</summary>
     [Fact]
-    public async Task A_session_is_not_handed_over_while_its_deletes_are_refused()
+    public async Task A_session_is_not_detached_while_its_deletes_are_rejected()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, clock: _clock);
@@ -127,7 +127,7 @@ public sealed class RefusedWriteTests
     }
 
     [Fact]
-    public async Task Who_may_not_create_a_missing_chroot_is_told_so_at_once()
+    public async Task A_create_fails_with_access_denied_if_the_client_may_not_create_its_chroot()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString + "/app");
@@ -143,7 +143,7 @@ public sealed class RefusedWriteTests
     private CoordinationClient WithManualPauses(ScriptedServer server) =>
         TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: _clock, pauses: _clock);
 
-    /// <summary>Connects a client and shows it a znode.</summary>
+    /// <summary>Connects a client and lets it read the stat of <c>/x</c>.</summary>
     private static async Task<ScriptedServer.Peer> LooksAsync(ScriptedServer server, CoordinationClient client)
     {
         Task<ZnodeStat?> looking = client.ExistsAsync("/x", Cancellation).AsTask();

@@ -3,16 +3,16 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server closes the connection of whoever sends too much, and everybody in the process uses the same one.</summary>
+/// <summary>The client rejects an oversized request itself, because the server would close the connection that all callers share.</summary>
 public sealed class RequestSizeTests
 {
-    // Xid and operation, the lengths of path and data, the path, the version.
+    // The size of the xid and operation, the two length prefixes, the path and the version.
     private const int Around = 8 + 8 + 2 + 4;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_request_that_servers_do_not_take_fails_alone_and_the_longest_one_passes()
+    public async Task An_oversized_request_fails_without_affecting_others_and_the_largest_one_is_sent()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

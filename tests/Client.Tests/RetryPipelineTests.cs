@@ -6,11 +6,11 @@ using Polly.Retry;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A reconnect pipeline of the application's may do what it likes.</summary>
+/// <summary>The client works with an application's own reconnect pipeline.</summary>
 public sealed class RetryPipelineTests
 {
     [Fact]
-    public async Task A_strategy_that_leaves_the_clients_thread_does_not_stop_the_search()
+    public async Task Reconnecting_continues_when_a_retry_strategy_switches_threads()
     {
         using var reserved = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         reserved.Bind(new IPEndPoint(IPAddress.Loopback, 0));

@@ -144,7 +144,9 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         }
     }
 
-    /// <summary>Plays the server's side. A null password answers like a server with <c>allowSaslFailedClients</c>.</summary>
+    /// <summary>
+    /// Performs the server's side of the exchange. A null password responds like a server with <c>allowSaslFailedClients</c>.
+    /// </summary>
     private static async Task AuthenticateAsync(ScriptedServer.Peer peer, string? password = "secret")
     {
         (int xid, byte[] token) = await ReadTokenAsync(peer);

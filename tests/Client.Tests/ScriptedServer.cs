@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server that says exactly what a test tells it to, one connection after the other.</summary>
+/// <summary>A server that sends exactly what a test tells it to, one connection at a time.</summary>
 internal sealed class ScriptedServer : IAsyncDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -73,7 +73,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
             return await ReadBytesAsync(BinaryPrimitives.ReadInt32BigEndian(head));
         }
 
-        /// <summary>The next request that is no ping.</summary>
+        /// <summary>Reads the next request, and responds to any pings before it.</summary>
         public async Task<(RequestHeader Header, byte[] Body)> ReadRequestAsync()
         {
             while (true)

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What real servers rarely do: each byte is the test's own.</summary>
+/// <summary>The client's handling of unusual server behavior, with every byte scripted by the test.</summary>
 public sealed class ScriptedServerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -14,7 +14,7 @@ public sealed class ScriptedServerTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_reply_out_of_turn_breaks_the_connection_and_the_read_is_sent_again()
+    public async Task An_out_of_order_reply_closes_the_connection_and_the_read_is_sent_again()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -37,7 +37,7 @@ public sealed class ScriptedServerTests
     [InlineData("7fffffff00000000")]
     [InlineData("00000004deadbeef")]
     [InlineData("00000010ffffffff0000000000000000")]
-    public async Task Garbage_breaks_the_connection_and_nothing_else(string hex)
+    public async Task A_malformed_frame_closes_the_connection_and_the_read_is_sent_again(string hex)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -54,7 +54,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_refused_session_is_lost_and_a_new_one_is_asked_for_with_the_old_zxid()
+    public async Task A_rejected_session_is_lost_and_the_next_handshake_keeps_the_last_zxid()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -79,7 +79,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task Whoever_relies_on_a_session_hears_of_its_end_before_the_server_does()
+    public async Task The_lost_token_fires_before_the_request_to_close_the_session_arrives()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -91,15 +91,15 @@ public sealed class ScriptedServerTests
         client.Dispose();
         while ((await peer.ReadRequestAsync()).Header.Type != OpCode.CloseSession)
         {
-            // A heartbeat.
+            // Skips a heartbeat.
         }
 
         Assert.True(session.Lost.IsCancellationRequested);
     }
 
-    /// <summary>A server that has lost its quorum takes new sessions only, and only for reading.</summary>
+    /// <summary>A server without a quorum accepts only new sessions, and only read-only ones.</summary>
     [Fact]
-    public async Task A_client_that_is_content_with_reading_reads_though_nobody_can_close_its_old_session()
+    public async Task A_client_that_allows_read_only_connects_although_its_old_session_cannot_be_closed()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
@@ -113,9 +113,11 @@ public sealed class ScriptedServerTests
         Assert.Equal(78, (await client.ConnectAsync(Cancellation)).Id);
     }
 
-    /// <summary>Servers that elect a leader turn clients away too. The old session's ephemeral znodes must not stand beside the new ones.</summary>
+    /// <summary>
+    /// Servers also reject clients during an election. The old session's ephemeral znodes must be deleted before new ones are created.
+    /// </summary>
     [Fact]
-    public async Task A_session_left_for_reading_is_closed_before_the_next_one_where_there_is_a_quorum_after_all()
+    public async Task A_session_abandoned_for_read_only_mode_is_closed_first_if_the_server_has_a_quorum()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
@@ -136,7 +138,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_read_is_sent_as_often_as_the_options_say()
+    public async Task A_read_is_sent_at_most_MaxSendAttempts_times()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.MaxSendAttempts = 2);
@@ -155,14 +157,14 @@ public sealed class ScriptedServerTests
     [Theory]
     [InlineData(0)]
     [InlineData(101)]
-    public void A_number_of_attempts_out_of_range_is_refused(int attempts) =>
+    public void MaxSendAttempts_out_of_range_is_rejected(int attempts) =>
         Assert.Contains(
             nameof(CoordinationOptions.MaxSendAttempts),
             Assert.Throws<ArgumentException>(() => CoordinationClient.Create("127.0.0.1", o => o.MaxSendAttempts = attempts)).Message,
             StringComparison.Ordinal);
 
     [Fact]
-    public async Task After_a_break_credentials_come_first_then_watches_then_requests()
+    public async Task A_reconnect_sends_credentials_then_watches_then_requests()
     {
         await using var server = new ScriptedServer();
         var options = new CoordinationOptions { ConnectionString = server.ConnectionString };
@@ -174,7 +176,7 @@ public sealed class ScriptedServerTests
         await first.ReplyAsync(auth.Xid, ErrorCode.Ok, zxid: 0);
         (RequestHeader get, _) = await first.ReadRequestAsync();
 
-        // The event overtakes the reply of the read that left the watch: another reading must follow.
+        // The event arrives before the response to the read that set the watch, so the client must read again.
         await first.WriteRawAsync(ScriptedServer.Peer.Frame(
             new ReplyHeader(WellKnownXid.Notification, -1, ErrorCode.Ok),
             new WatcherEvent(WatchEventType.NodeDataChanged, EventState.SyncConnected, "/x")));
@@ -218,14 +220,14 @@ public sealed class ScriptedServerTests
         Task again = client.AuthenticateAsync(CoordinationCredential.Digest("u", "other"), Cancellation).AsTask();
         await Assert.ThrowsAsync<AuthenticationFailedException>(() => again.WaitAsync(Hang.Limit, Cancellation));
 
-        // Streams hear of it too: those that only wait, and those that come later.
+        // Both existing streams and later ones fail with the same error.
         await Assert.ThrowsAsync<AuthenticationFailedException>(() => views.Completion.WaitAsync(Hang.Limit, Cancellation));
         using var late = new Recorder<TreeChange>(client.ObserveTree("/x"));
         await Assert.ThrowsAsync<AuthenticationFailedException>(() => late.Completion.WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Fact]
-    public async Task Credentials_wait_for_a_server_no_longer_than_other_calls_and_are_told_to_the_next_one()
+    public async Task Authentication_times_out_without_a_server_and_is_sent_after_connecting()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -240,7 +242,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task Credentials_that_are_given_again_and_again_are_told_to_the_next_server_once()
+    public async Task Repeated_credentials_are_sent_once_per_connection()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -272,7 +274,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_reply_whose_body_is_garbage_leaves_no_caller_waiting_for_ever()
+    public async Task A_malformed_reply_body_retries_the_read_and_fails_the_pending_write()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -291,9 +293,11 @@ public sealed class ScriptedServerTests
         Assert.Equal([2], (await reading.WaitAsync(Hang.Limit, Cancellation))!.Data.ToArray());
     }
 
-    /// <summary>The create fills the socket's buffer, so the list behind it is never sent, and would wait for the next connection.</summary>
+    /// <summary>
+    /// The create fills the socket's buffer, so the listing after it is never sent and would wait for the next connection.
+    /// </summary>
     [Fact]
-    public async Task A_create_that_has_failed_says_so_before_the_list_behind_it_can_be_read()
+    public async Task A_failed_create_throws_without_waiting_for_its_sibling_listing()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -311,7 +315,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_server_without_recursive_watches_is_followed_znode_by_znode()
+    public async Task A_tree_uses_one_watch_per_znode_on_a_server_without_recursive_watches()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -336,7 +340,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_server_that_is_too_old_is_named_as_such_and_many_reads_become_single_ones()
+    public async Task An_old_server_fails_a_create_with_the_required_version_and_batched_reads_fall_back()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -359,7 +363,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_throttled_call_says_that_nothing_happened()
+    public async Task A_throttled_call_reports_that_it_had_no_effect()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -374,7 +378,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_create_that_survives_lost_replies_gives_a_busy_server_time()
+    public async Task A_throttled_protected_create_is_retried_after_a_delay()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: _clock, pauses: _clock);
@@ -426,7 +430,7 @@ public sealed class ScriptedServerTests
         Assert.Equal(2, (await good.NextAsync()).Current!.Data.Span[0]);
     }
 
-    /// <summary>What servers without a quorum do with whoever has a session.</summary>
+    /// <summary>Imitates servers without a quorum: closes every connection until the client asks for a new read-only session.</summary>
     private static async Task<ScriptedServer.Peer> TurnAwayUntilReadingIsEnoughAsync(ScriptedServer server)
     {
         while (true)

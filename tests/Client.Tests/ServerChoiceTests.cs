@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Which server a client goes to, and by which address.</summary>
+/// <summary>How a client chooses a server and resolves its address.</summary>
 public sealed class ServerChoiceTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -17,7 +17,7 @@ public sealed class ServerChoiceTests
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         int asked = 0;
 
-        // Nobody listens where the name points at first.
+        // The name first resolves to an address on which no server listens.
         Assert.SkipWhen(OperatingSystem.IsMacOS(), "macOS does not route 127.0.0.2 to loopback.");
         HostResolver resolver = new(_ => [Interlocked.Increment(ref asked) == 1 ? IPAddress.Parse("127.0.0.2") : IPAddress.Loopback]);
         await using CoordinationClient client = TestClient.From(new() { ConnectionString = $"moving.test:{PortOf(server)}" }, new() { Resolver = resolver });
@@ -31,12 +31,12 @@ public sealed class ServerChoiceTests
         Assert.Equal(["localhost", "one.test", "two.test"], (await FirstChoicesAsync(prefersLocal: false, atMost: 200)).Order(StringComparer.Ordinal));
 
     [Fact]
-    public async Task Who_prefers_a_local_server_always_begins_there() =>
+    public async Task A_client_that_prefers_a_local_server_always_tries_it_first() =>
         Assert.Equal(["localhost"], await FirstChoicesAsync(prefersLocal: true, atMost: 12));
 
     private static int PortOf(EmbeddedServer server) => IPEndPoint.Parse(server.ConnectionString).Port;
 
-    /// <summary>The hosts that clients try first, until all three have been.</summary>
+    /// <summary>Returns the hosts that new clients try first. It stops once all three have been chosen.</summary>
     private static async Task<HashSet<string>> FirstChoicesAsync(bool prefersLocal, int atMost)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Name servers that answer late or not at all. The resolver is injected, and every name stands for loopback.</summary>
+/// <summary>DNS servers that respond late or not at all. The resolver is injected, and every name resolves to loopback.</summary>
 public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -17,7 +17,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void An_answer_in_time_ends_the_pauses()
+    public void A_successful_spin_resets_the_pause()
     {
         for (int i = 0; i < 20; i++)
             PauseAfter(inTime: false);
@@ -27,7 +27,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void Only_a_single_read_is_worth_a_spin()
+    public void Only_a_single_pending_read_qualifies_for_spinning()
     {
         var pending = new PendingRequests();
         Assert.False(pending.IsLoneRead);

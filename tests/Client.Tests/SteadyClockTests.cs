@@ -1,6 +1,6 @@
 namespace Coordination.Client.Tests;
 
-/// <summary>The clock where the system has none that counts suspension.</summary>
+/// <summary>The fallback clock for systems whose monotonic clock stops during suspension.</summary>
 public sealed class SteadyClockTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -9,7 +9,7 @@ public sealed class SteadyClockTests
     private TimeSpan _wall = TimeSpan.FromDays(1);
 
     [Fact]
-    public void It_never_runs_backwards_however_the_wall_clock_is_set()
+    public void The_clock_never_runs_backwards_when_the_wall_clock_is_set()
     {
         SteadyClock clock = New();
         TimeSpan start = clock.Now;
@@ -23,7 +23,7 @@ public sealed class SteadyClockTests
     }
 
     [Fact]
-    public void It_counts_every_suspension_even_after_the_wall_clock_was_set_back()
+    public void The_clock_counts_a_suspension_even_after_the_wall_clock_was_set_back()
     {
         SteadyClock clock = New();
         TimeSpan start = clock.Now;

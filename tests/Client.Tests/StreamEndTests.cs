@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Every stream ends, and leaves nothing behind, however its end and its beginning meet.</summary>
+/// <summary>Every stream completes and removes its listeners, even if its end races with its start.</summary>
 public sealed class StreamEndTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -36,7 +36,7 @@ public sealed class StreamEndTests
     }
 
     [Fact]
-    public async Task A_stream_ends_with_a_client_whose_own_thread_has_failed()
+    public async Task A_stream_ends_when_the_clients_IO_thread_fails()
     {
         await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
@@ -47,7 +47,7 @@ public sealed class StreamEndTests
     }
 
     [Fact]
-    public async Task Who_joins_a_stream_that_has_failed_hears_of_it()
+    public async Task A_late_subscriber_of_a_failed_stream_receives_the_error()
     {
         await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         var watch = new ZnodeWatch(new(await client.OperationsAsync(Cancellation)), "/x", NullLogger.Instance);
@@ -64,7 +64,7 @@ public sealed class StreamEndTests
     }
 
     [Fact]
-    public async Task A_reading_that_outlasts_its_stream_leaves_no_listener()
+    public async Task A_read_that_completes_after_its_stream_ended_leaves_no_listener()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -82,9 +82,9 @@ public sealed class StreamEndTests
         Assert.Equal(0, await listeners.Task.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>On servers below 3.9 a recursive watch takes the place of the others on its path.</summary>
+    /// <summary>On servers before 3.9, a recursive watch replaces the other watches on its path.</summary>
     [Fact]
-    public async Task A_tree_that_nobody_follows_any_more_gets_no_watch_after_the_reconnect()
+    public async Task A_tree_without_subscribers_sets_no_watch_after_a_reconnect()
     {
         const int Trees = 8;
         await using var server = new ScriptedServer();

@@ -16,7 +16,7 @@ public sealed class TlsTests : TlsClientSetup
     [InlineData(SslProtocols.Tls12, "client.pem")]
     [InlineData(SslProtocols.Tls13, "client.pem")]
     [InlineData(SslProtocols.Tls13, "client.p12")]
-    public async Task A_certificate_is_an_identity_and_much_data_flows_both_ways(SslProtocols protocol, string file)
+    public async Task A_client_certificate_is_an_identity_and_large_data_round_trips(SslProtocols protocol, string file)
     {
         await using EmbeddedServer server = await StartAsync(protocol);
         WriteClient(file);
@@ -26,7 +26,7 @@ public sealed class TlsTests : TlsClientSetup
     }
 
     [Fact]
-    public async Task A_server_that_cannot_prove_its_name_is_not_spoken_to()
+    public async Task A_server_whose_certificate_has_the_wrong_name_is_rejected()
     {
         await using EmbeddedServer server = await StartAsync(SslProtocols.None);
         WriteClient("client.pem");
@@ -49,7 +49,7 @@ public sealed class TlsTests : TlsClientSetup
     }
 
     [Fact]
-    public async Task The_applications_own_judgement_is_asked_through_the_builder()
+    public async Task The_builder_configures_the_client_certificate_and_the_validation_callback()
     {
         await using EmbeddedServer server = await StartAsync(SslProtocols.None);
         using X509Certificate2 own = Authority.Issue("CN=hook", use: TestAuthority.ClientUse);
@@ -73,7 +73,7 @@ public sealed class TlsTests : TlsClientSetup
     }
 
     [Fact]
-    public void Whoever_encrypts_by_code_alone_cannot_follow_the_ensemble_either() =>
+    public void FollowEnsemble_with_TLS_configured_in_code_is_rejected() =>
         Assert.Contains(
             nameof(CoordinationOptions.FollowEnsemble),
             Assert.Throws<ArgumentException>(() => new CoordinationClient(

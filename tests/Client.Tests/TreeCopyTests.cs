@@ -2,11 +2,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The copy that a tree's stream compares its readings with.</summary>
+/// <summary>The local copy that a tree stream compares each read with.</summary>
 public sealed class TreeCopyTests
 {
     [Fact]
-    public void A_znode_goes_with_what_is_below_it_and_without_siblings_that_begin_like_it()
+    public void Deleting_a_znode_deletes_its_descendants_but_not_siblings_with_the_same_prefix()
     {
         TreeCopy copy = new();
         foreach (ZnodePath path in (ZnodePath[])["/a", "/a-1", "/a-1/x", "/a/x", "/a/x/y", "/a/z", "/a0", "/a0/x"])

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A write of which nobody can say whether it has taken effect is told as such, never as a refusal.</summary>
+/// <summary>A write that may have been applied is reported as unknown, never as rejected.</summary>
 public sealed class UnknownOutcomeTests
 {
     private readonly ObservedTimeProvider _clock = new();
@@ -11,7 +11,7 @@ public sealed class UnknownOutcomeTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_write_whose_answer_is_garbage_has_an_unknown_outcome()
+    public async Task A_write_with_a_malformed_response_has_an_unknown_outcome()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -23,9 +23,9 @@ public sealed class UnknownOutcomeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>It may be sent again, and is; but if that is not to be, its first sending may still have happened.</summary>
+    /// <summary>The write is safe to resend, but if resending is impossible, the first attempt may still have been applied.</summary>
     [Fact]
-    public async Task A_version_checked_write_that_was_sent_and_finds_no_second_connection_has_an_unknown_outcome()
+    public async Task A_sent_version_checked_write_that_cannot_reconnect_has_an_unknown_outcome()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -43,7 +43,7 @@ public sealed class UnknownOutcomeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>Whoever waits through an outage tries again and again, and every search would meet the servers when they are back.</summary>
+    /// <summary>Callers retry repeatedly during an outage. A search for each attempt would flood the servers when they return.</summary>
     [Fact]
     public async Task A_create_that_was_never_sent_is_not_searched_for()
     {
@@ -59,7 +59,7 @@ public sealed class UnknownOutcomeTests
     [Theory]
     [InlineData(ErrorCode.ThrottledOp)]
     [InlineData(ErrorCode.NotReadOnly)]
-    public async Task A_version_checked_write_whose_second_sending_is_refused_has_an_unknown_outcome(ErrorCode refusal)
+    public async Task A_version_checked_write_whose_retry_is_rejected_has_an_unknown_outcome(ErrorCode refusal)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -73,9 +73,9 @@ public sealed class UnknownOutcomeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>What is under way may be the change that was sent first.</summary>
+    /// <summary>The reconfiguration in progress may be the first attempt of this one.</summary>
     [Fact]
-    public async Task A_change_of_members_whose_second_sending_finds_one_under_way_has_an_unknown_outcome()
+    public async Task A_reconfiguration_whose_retry_finds_one_in_progress_has_an_unknown_outcome()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

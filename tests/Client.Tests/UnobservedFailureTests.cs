@@ -4,18 +4,18 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>No task of the client's own fails without anybody looking: the runtime would tell the application.</summary>
+/// <summary>The client observes all of its tasks' failures. Otherwise the runtime would report them to the application.</summary>
 [Collection(nameof(Alone))]
 public sealed class UnobservedFailureTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Both_readings_of_a_znode_that_is_not_readable_are_looked_at() =>
+    public async Task Denied_reads_of_a_tree_leave_no_unobserved_exception() =>
         Assert.DoesNotContain(await UnobservedAsync(ReadForbiddenTreeAsync), static text => text.Contains("/forbidden", StringComparison.Ordinal));
 
     [Fact]
-    public async Task The_search_for_a_lost_create_ends_silently_with_the_client() =>
+    public async Task Disposal_during_a_protected_create_leaves_no_unobserved_exception() =>
         Assert.DoesNotContain(await UnobservedAsync(CloseDuringCreateAsync), static text => text.Contains(nameof(GuaranteedDeletes), StringComparison.Ordinal));
 
     private static async Task ReadForbiddenTreeAsync()

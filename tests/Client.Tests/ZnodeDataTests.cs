@@ -4,11 +4,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Bytes of znodes that are values.</summary>
+/// <summary>Compression and JSON conversion of znode data.</summary>
 public sealed class ZnodeDataTests
 {
     [Fact]
-    public void What_is_not_packed_comes_back_as_it_is()
+    public void Gunzip_returns_uncompressed_data_unchanged_and_reverses_Gzip()
     {
         byte[] data = [1, 2, 3];
 
@@ -18,7 +18,7 @@ public sealed class ZnodeDataTests
     }
 
     [Fact]
-    public void A_few_bytes_cannot_unpack_into_all_memory()
+    public void Gunzip_rejects_data_that_expands_beyond_the_limit()
     {
         ReadOnlyMemory<byte> bomb = ZnodeData.Gzip(new byte[ZnodeData.MostUnpacked + 1]);
 
@@ -27,7 +27,7 @@ public sealed class ZnodeDataTests
     }
 
     [Fact]
-    public void What_is_cut_short_is_no_data()
+    public void Gunzip_rejects_truncated_data()
     {
         ReadOnlyMemory<byte> packed = ZnodeData.Gzip("hello, hello, hello"u8.ToArray());
 
@@ -40,7 +40,7 @@ public sealed class ZnodeDataTests
     [InlineData("{")]
     [InlineData("[1]")]
     [InlineData("\u001f\u008b")]
-    public void A_value_that_is_none_names_its_znode(string text)
+    public void Reading_an_invalid_value_throws_and_names_the_znode(string text)
     {
         var znode = new Znode("/price", text.Select(static c => (byte)c).ToArray(), default);
 
@@ -51,7 +51,7 @@ public sealed class ZnodeDataTests
     }
 
     [Fact]
-    public void A_value_that_its_own_type_refuses_is_none()
+    public void A_value_that_its_constructor_rejects_is_invalid_data()
     {
         var znode = new Znode("/stock", """{"Amount":-1}"""u8.ToArray(), default);
 
@@ -61,7 +61,7 @@ public sealed class ZnodeDataTests
     }
 }
 
-/// <summary>A value whose type refuses some numbers.</summary>
+/// <summary>A value whose constructor rejects negative numbers.</summary>
 internal sealed record Stock
 {
     public Stock(int amount)
@@ -73,6 +73,6 @@ internal sealed record Stock
     public int Amount { get; }
 }
 
-/// <summary>How it is written.</summary>
+/// <summary>The JSON metadata for <see cref="Stock"/>.</summary>
 [JsonSerializable(typeof(Stock))]
 internal sealed partial class StockJson : JsonSerializerContext;

@@ -4,19 +4,19 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A running server for the contract suite. Which one is the fixture's only difference.</summary>
+/// <summary>A running server for the contract suites. Each subclass starts a different kind of server.</summary>
 public abstract class CoordinationServerFixture : IAsyncLifetime
 {
-    /// <summary>Where clients connect.</summary>
+    /// <summary>The server's connection string.</summary>
     public abstract string ConnectionString { get; }
 
     /// <summary>Starts the server.</summary>
     public abstract ValueTask InitializeAsync();
 
-    /// <summary>Stops it.</summary>
+    /// <summary>Stops the server.</summary>
     public abstract ValueTask DisposeAsync();
 
-    /// <summary>The watches that the server holds for all clients: it must be zero once nobody listens.</summary>
+    /// <summary>Returns the number of watches that the server holds for all clients.</summary>
     public async Task<int> CountWatchesAsync()
     {
         string[] ends = ConnectionString.Split(':');
@@ -33,20 +33,20 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     {
     }
 
-    /// <summary>A client of this server.</summary>
+    /// <summary>Creates a client of this server.</summary>
     public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "", ObservedTimeProvider? clock = null) =>
         ClientOf(ConnectionString + chroot, options => options.SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(10), clock);
 
-    /// <summary>A client of any address, such as a proxy's, with a clock that suits this server.</summary>
+    /// <summary>Creates a client of any address, such as a proxy's, with a clock that suits this server.</summary>
     public CoordinationClient ClientOf(string connectionString, Action<CoordinationOptions>? configure = null, ObservedTimeProvider? clock = null) =>
         TestClient.Create(connectionString, configure, clock ?? NewClock() ?? TimeProvider.System);
 
-    /// <summary>A client with its own services, and with a clock that suits this server.</summary>
+    /// <summary>Creates a client with its own services and a clock that suits this server.</summary>
     public CoordinationClient ClientFrom(CoordinationOptions options, CoordinationClientServices services) =>
         TestClient.From(options, services, NewClock() ?? TimeProvider.System);
 }
 
-/// <summary>Our own server, inside the process of the test. Time passes for it and its clients only when a test advances it.</summary>
+/// <summary>An embedded Coordination server. Time passes for it and its clients only when a test advances it.</summary>
 public sealed class OurFixture : CoordinationServerFixture
 {
     private readonly FakeTimeProvider _clock = new();

@@ -5,10 +5,10 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What happens when the network does what networks do, against any server.</summary>
+/// <summary>The client's behavior under network faults, tested against every kind of server.</summary>
 public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLifetime
 {
-    /// <summary>For sessions whose end is waited for. All others are to outlast whatever holds this machine up.</summary>
+    /// <summary>The timeout of sessions that a test lets expire. All other sessions must survive a stall of the machine.</summary>
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(10);
@@ -38,7 +38,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_create_whose_answer_is_lost_fails_as_unknown_and_happened_once()
+    public async Task A_create_whose_response_is_lost_is_applied_once_and_reported_as_unknown()
     {
         ZnodePath path = NewPath();
         _ = CutAtReplyTo(OpCode.Create2);
@@ -49,7 +49,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_read_whose_answer_is_lost_is_sent_again_on_the_same_session()
+    public async Task A_read_whose_response_is_lost_is_sent_again_in_the_same_session()
     {
         ZnodePath path = NewPath();
         await _client.CreateAsync(path, "x"u8.ToArray(), cancellationToken: Cancellation);
@@ -76,7 +76,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_version_checked_write_that_meets_its_own_effect_says_unknown_and_happened_once()
+    public async Task A_version_checked_write_whose_response_is_lost_is_applied_once_and_reported_as_unknown()
     {
         ZnodePath path = NewPath();
         await _client.CreateAsync(path, cancellationToken: Cancellation);
@@ -88,7 +88,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_protected_create_finds_its_znode_after_a_lost_answer()
+    public async Task A_protected_create_finds_its_znode_after_a_lost_response()
     {
         ZnodePath parent = NewPath();
         await _client.CreateAsync(parent, cancellationToken: Cancellation);
@@ -134,7 +134,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_guaranteed_delete_goes_on_through_an_outage_and_a_cancellation()
+    public async Task A_guaranteed_delete_completes_despite_an_outage_and_a_cancellation()
     {
         ZnodePath path = NewPath();
         await _client.CreateAsync(path, cancellationToken: Cancellation);
@@ -152,11 +152,14 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Hang.Limit, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
     }
 
-    /// <summary>The znode meant goes by the delete itself, whose answer is lost, or with the session, while the delete waits for a connection.</summary>
+    /// <summary>
+    /// The original znode is removed either by the delete itself, whose response is lost, or by session expiry while the delete waits for a
+    /// connection.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_guaranteed_delete_leaves_alone_what_somebody_makes_under_the_same_name(bool sessionEnds)
+    public async Task A_guaranteed_delete_does_not_delete_a_new_znode_with_the_same_name(bool sessionEnds)
     {
         ZnodePath path = NewPath();
         await using CoordinationClient client = await ConnectAsync(sessionEnds ? Short : Long, _clock);
@@ -191,7 +194,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_session_is_detached_when_its_guaranteed_deletes_are_through()
+    public async Task Detaching_waits_for_pending_guaranteed_deletes()
     {
         ZnodePath path = NewPath();
         await _client.CreateAsync(path, default, new() { Kind = CreateKind.Ephemeral }, Cancellation);
@@ -207,7 +210,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_held_session_is_declared_lost_before_its_ephemeral_znode_goes()
+    public async Task A_held_session_is_declared_lost_before_its_ephemeral_znode_is_deleted()
     {
         ZnodePath path = NewPath();
         await using CoordinationClient client = await ConnectAsync(Short, _clock);
@@ -228,7 +231,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         Assert.NotEqual(session.Id, next.Id);
         Assert.False(next.Lost.IsCancellationRequested);
 
-        // Not the other way round: the token's own callbacks wait for a thread of the pool.
+        // Reads the token after the deletion instead of registering a callback, because callbacks wait for the thread pool.
         async Task<bool> IsLostWhenItGoesAsync()
         {
             await _other.WaitUntilDeletedAsync(path, Cancellation);
@@ -258,7 +261,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task While_held_the_deadline_moves_on_without_any_call()
+    public async Task Heartbeats_extend_the_deadline_of_an_idle_held_session()
     {
         const int Probes = 5;
         await using CoordinationClient client = await ConnectAsync(TimeSpan.FromSeconds(6), _clock);
@@ -284,14 +287,14 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
         await enough.Task.WaitAsync(Hang.Limit, Cancellation);
 
-        // One comes in each fifth of the timeout, and the deadline lies a quarter of it before its end.
+        // A heartbeat is sent every fifth of the timeout, and the deadline is a quarter of the timeout before expiry.
         Assert.False(lost.IsCancellationRequested);
         Assert.True(time.GetElapsedTime(start) > atFirst, "The first deadline has not passed yet.");
         Assert.InRange(client.Session.SafeFor, TimeSpan.FromMilliseconds(1), client.Session.Timeout * 0.75);
     }
 
     [Fact]
-    public async Task A_call_without_a_connection_fails_in_time_and_says_what_was_tried()
+    public async Task A_call_without_a_connection_times_out_and_names_the_servers_tried()
     {
         var clock = new ObservedTimeProvider();
         await using CoordinationClient client = TestClient.Create(_proxy.ConnectionString, static o => o.OperationTimeout = ClientInternals.Instant, clock);
@@ -305,7 +308,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task Nothing_is_left_on_the_server_when_nobody_listens()
+    public async Task The_servers_watches_are_removed_when_the_last_subscriber_leaves()
     {
         ZnodePath root = NewPath();
         await _client.CreateAsync(root / "a", default, new() { CreateParents = true }, Cancellation);
@@ -348,7 +351,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
     private static ZnodePath NewPath() => "/" + Guid.NewGuid().ToString("N");
 
-    // In a handshake these bytes are the upper half of a small zxid: zero, which is no request.
+    // In a handshake, these bytes are the upper half of a small zxid. They are zero, which matches no request type.
     private static OpCode OpCodeOf(in ProxiedFrame frame) => (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span[4..]);
 
     private void CutAtRequest(OpCode type)

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What asks about more than one znode, who may touch them, and who goes on with a session; against any server.</summary>
+/// <summary>Queries of several znodes, ACLs and session transfer, tested against every kind of server.</summary>
 public abstract class InquiryContract(CoordinationServerFixture server)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -44,7 +44,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task The_server_says_whom_it_takes_the_client_for()
+    public async Task WhoAmI_returns_the_clients_identities()
     {
         await using CoordinationClient client = server.Connect();
         await client.AuthenticateAsync(CoordinationCredential.Digest("ann", "p"), Cancellation);
@@ -56,7 +56,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_znode_with_a_time_to_live_is_made_where_the_server_allows_it()
+    public async Task A_znode_with_a_time_to_live_is_created_if_the_server_allows_it()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
@@ -70,7 +70,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Access_is_chosen_by_path_for_parents_and_transactions_too()
+    public async Task The_ACL_chosen_by_path_also_applies_to_parents_and_transactions()
     {
         string root = Guid.NewGuid().ToString("N");
         var options = new CoordinationOptions { ConnectionString = server.ConnectionString, DefaultAccess = DefaultAccess.CreatorAndReaders };
@@ -99,7 +99,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_list_that_names_its_creator_takes_credentials_and_the_refusal_says_so()
+    public async Task A_creator_ACL_without_credentials_fails_and_names_the_cause()
     {
         await using var client = server.ClientOf(server.ConnectionString, static o => o.DefaultAccess = DefaultAccess.Creator);
 
@@ -111,7 +111,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_detached_session_goes_on_in_another_client_with_its_ephemerals()
+    public async Task A_detached_session_resumes_in_another_client_with_its_ephemerals()
     {
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
         CoordinationClient old = server.Connect();
@@ -132,7 +132,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_session_that_somebody_relies_on_is_not_detached()
+    public async Task A_held_session_cannot_be_detached()
     {
         ObservedTimeProvider? clock = server.NewClock();
         await using CoordinationClient client = server.Connect(clock: clock);
@@ -149,9 +149,9 @@ public abstract class InquiryContract(CoordinationServerFixture server)
         Assert.Equal(session.Id, (await client.DetachAsync())!.Id);
     }
 
-    /// <summary>A lock that was given back ends a moment after its znode: a thread is missing, nobody relies on anything.</summary>
+    /// <summary>A released lock stops holding the session shortly after its znode is deleted, when a thread becomes available.</summary>
     [Fact]
-    public async Task What_is_just_being_given_back_does_not_keep_a_session()
+    public async Task Detaching_waits_for_a_session_hold_that_is_being_released()
     {
         await using CoordinationClient client = server.Connect();
         SessionInfo session = await client.ConnectAsync(Cancellation);
@@ -164,7 +164,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Without_a_server_there_is_nothing_to_detach_and_nothing_to_wait_for()
+    public async Task Detaching_a_client_that_never_connected_returns_null_without_waiting()
     {
         await using CoordinationClient client = server.ClientOf("127.0.0.1:1");
         using var impatient = new CancellationTokenSource();
@@ -176,7 +176,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_ticket_of_a_session_that_has_ended_leads_to_a_new_one()
+    public async Task Resuming_the_ticket_of_a_closed_session_starts_a_new_session()
     {
         CoordinationClient old = server.Connect();
         await old.ConnectAsync(Cancellation);
@@ -192,7 +192,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Values_are_written_as_json_and_read_packed_or_not()
+    public async Task Values_are_written_as_JSON_and_read_with_or_without_compression()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
@@ -211,10 +211,10 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 }
 
-/// <summary>A value of a test.</summary>
+/// <summary>A sample value for JSON tests.</summary>
 internal sealed record Price(string Name, int Cents);
 
-/// <summary>How it is written.</summary>
+/// <summary>The JSON metadata for <see cref="Price"/>.</summary>
 [JsonSerializable(typeof(Price))]
 internal sealed partial class PriceJson : JsonSerializerContext;
 

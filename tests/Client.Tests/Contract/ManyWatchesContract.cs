@@ -4,12 +4,12 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>So many watches that no server takes them in one request outlive a broken connection, each of them exactly once.</summary>
+/// <summary>Watches that do not fit into one request are each restored exactly once after a reconnect.</summary>
 public abstract class ManyWatchesContract(CoordinationServerFixture server)
 {
     private const int AtOnce = 500;
 
-    /// <summary>Most of what a server takes in one frame unless it is told otherwise.</summary>
+    /// <summary>The largest frame that a server accepts by default.</summary>
     private const int MaxFrame = 0xFFFFF;
 
     private static readonly int Watches = ProofScale.Of(2_000, 4_000, 10_000);
@@ -20,7 +20,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task All_of_them_are_set_again_and_none_is_doubled()
+    public async Task All_watches_are_restored_exactly_once_after_a_reconnect()
     {
         await using CoordinationClient writer = server.Connect(TimeSpan.FromSeconds(30));
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -28,7 +28,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
         ZnodePath root = "/" + Guid.NewGuid().ToString("N");
         await writer.CreateAsync(root, cancellationToken: Cancellation);
 
-        // Names of the length that deep trees have.
+        // The names are as long as the paths of a deep tree.
         ZnodePath[] paths = [.. Enumerable.Range(0, Watches).Select(i => root / $"{i:d6}-{new string('x', 150)}")];
         await CommitAsync(writer, paths, static (transaction, path) => transaction.Create(path));
         Watched[] watched = [.. paths.Select(path => new Watched(client.Observe(path)))];
@@ -38,7 +38,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
         proxy.RefusesConnections = true;
         proxy.CutAll();
 
-        // One in ten changes while nobody can be told.
+        // Every tenth znode changes while the client is disconnected.
         ZnodePath[] missed = [.. paths.Where(static (_, i) => i % 10 == 0)];
         await CommitAsync(writer, missed, static (transaction, path) => transaction.Set(path, "missed"u8.ToArray()));
         proxy.RefusesConnections = false;
@@ -96,7 +96,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
         return FrameVerdict.Forward;
     }
 
-    /// <summary>What one observer has seen.</summary>
+    /// <summary>Records the views that one observer receives.</summary>
     private sealed class Watched : IObserver<ZnodeView>, IDisposable
     {
         private readonly IDisposable _subscription;
@@ -109,7 +109,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
 
         public bool WasMissed => Views.Any(static view => view is { Freshness: Freshness.Resynced, Version: 1 });
 
-        /// <summary>A change is shown once; only the outage shows what was known already.</summary>
+        /// <summary>Whether each version was delivered once as a live view, and the outage caused exactly one resynced view.</summary>
         public bool IsWithoutRepetition =>
             Views.Where(static view => view.Freshness == Freshness.Live).GroupBy(static view => view.Version).All(static group => group.Count() == 1)
             && Views.Count(static view => view.Freshness == Freshness.Resynced) == 1;

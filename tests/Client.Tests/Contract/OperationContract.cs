@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What every operation does, against any server.</summary>
+/// <summary>The behavior of every operation, tested against every kind of server.</summary>
 public abstract class OperationContract(CoordinationServerFixture server)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -34,7 +34,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Each_refusal_has_its_exception()
+    public async Task Each_server_error_throws_its_own_exception_type()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
@@ -50,7 +50,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Missing_parents_are_created_and_every_kind_of_znode()
+    public async Task Create_supports_missing_parents_and_every_kind_of_znode()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = "/" + Guid.NewGuid().ToString("N");
@@ -84,7 +84,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_chroot_is_invisible()
+    public async Task Paths_are_relative_to_the_chroot()
     {
         string chroot = "/" + Guid.NewGuid().ToString("N") + "/app";
         await using CoordinationClient inside = server.Connect(chroot: chroot);
@@ -100,7 +100,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_chroot_comes_with_the_first_znode_below_it(bool survivesLostReply)
+    public async Task A_missing_chroot_is_created_with_its_first_child(bool survivesLostReply)
     {
         string chroot = "/" + Guid.NewGuid().ToString("N") + "/app";
         await using CoordinationClient inside = server.Connect(chroot: chroot);
@@ -135,7 +135,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Credentials_open_what_they_closed()
+    public async Task A_creator_ACL_denies_other_clients_until_the_owner_opens_it()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient stranger = server.Connect();
@@ -167,7 +167,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_callers_own_access_list_is_read_on_his_thread_and_harms_nobody_else()
+    public async Task An_ACL_list_that_throws_fails_only_its_own_call()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");

@@ -107,7 +107,7 @@ public abstract class SaslContract
     }
 
     [Fact]
-    public async Task Client_without_sasl_is_told_to_configure_it()
+    public async Task Client_without_sasl_fails_with_advice_to_configure_it()
     {
         await using CoordinationClient client = NewClient(new());
 

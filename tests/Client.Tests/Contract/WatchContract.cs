@@ -4,13 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>What the streams show, against any server.</summary>
+/// <summary>The behavior of watch streams, tested against every kind of server.</summary>
 public abstract class WatchContract(CoordinationServerFixture server)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Observe_follows_a_znode_through_creation_change_and_deletion()
+    public async Task Observe_reports_the_creation_change_and_deletion_of_a_znode()
     {
         await using CoordinationClient client = server.Connect();
         await using CoordinationClient other = server.Connect();
@@ -29,7 +29,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_znode_deleted_and_created_anew_is_shown_as_both()
+    public async Task A_recreated_znode_is_reported_as_deleted_and_then_as_created()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = NewPath();
@@ -44,7 +44,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task ObserveChildren_follows_the_list_even_before_the_parent_exists()
+    public async Task ObserveChildren_tracks_the_children_even_before_the_parent_exists()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = NewPath();
@@ -63,7 +63,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task ObserveTree_shows_what_is_there_and_then_every_change_with_before_and_after()
+    public async Task ObserveTree_reports_the_existing_znodes_and_then_each_change()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = NewPath();
@@ -86,7 +86,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Streams_of_one_path_and_a_recursive_one_on_it_all_see_every_change()
+    public async Task Znode_children_and_tree_streams_of_one_path_all_receive_every_change()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = NewPath();
@@ -108,7 +108,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
             await tree.UntilAsync(change => change is { Kind: TreeChangeKind.Created } && change.Path == root / ("c" + text));
             if (round == 3)
             {
-                // From here on the one-shot watches must carry alone again.
+                // Without the recursive watch on the root, the other two streams depend on one-shot watches again.
                 tree.Dispose();
                 tree = new(client.ObserveTree(root / "c3"));
                 await client.CreateAsync(root / "c3" / "x", cancellationToken: Cancellation);
@@ -126,7 +126,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_reconnect_shows_suspended_and_then_the_true_state()
+    public async Task A_reconnect_reports_Suspended_and_then_the_current_state()
     {
         await using var proxy = FaultProxy.Start(server.ConnectionString);
         await using CoordinationClient client = server.ClientOf(proxy.ConnectionString, o => o.SessionTimeout = TimeSpan.FromSeconds(10));
@@ -165,7 +165,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task The_pulled_twin_shows_the_same()
+    public async Task WatchAsync_reports_the_initial_value_a_change_and_the_deletion()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = NewPath();
@@ -187,7 +187,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Waiting_for_a_deletion_ends_with_it_and_at_once_if_it_is_gone()
+    public async Task WaitUntilDeleted_completes_on_deletion_or_at_once_for_a_missing_znode()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = NewPath();
@@ -203,7 +203,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Reading_what_is_forbidden_is_an_error_of_the_stream()
+    public async Task A_denied_read_fails_the_stream()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient stranger = server.Connect();

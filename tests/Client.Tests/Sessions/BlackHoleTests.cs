@@ -3,9 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Client.Tests;
 
 /// <summary>
-/// The promise of the local deadline in virtual time: whatever the network does, and whatever a server without its ensemble answers, a
-/// held session is presumed lost before the ensemble can have expired it. If the process or the machine stood still over that moment, it is
-/// so at the first look afterwards.
+/// Tests the local deadline in virtual time. Whatever the network does and whatever a partitioned server responds, a held session is
+/// presumed lost before the ensemble can expire it. If the process was paused at that time, the session is presumed lost at the first check
+/// afterwards.
 /// </summary>
 public sealed class BlackHoleTests
 {
@@ -18,15 +18,15 @@ public sealed class BlackHoleTests
         CutOffServer,
         Reconnect,
 
-        /// <summary>A server without its quorum takes the client in: a deposed leader can, until it notices.</summary>
+        /// <summary>A server without a quorum accepts the client, as a deposed leader can until it notices.</summary>
         ReconnectToCutOffServer,
 
-        /// <summary>The client stands still, and the clock goes on.</summary>
+        /// <summary>The client is paused while time passes.</summary>
         StandStill,
     }
 
     [Fact]
-    public void A_thousand_random_schedules_never_outlive_the_earliest_expiry()
+    public void A_held_session_is_presumed_lost_before_it_can_expire_in_a_thousand_random_schedules()
     {
         int late = 0;
         for (int seed = 0; seed < 1000; seed++)
@@ -36,12 +36,12 @@ public sealed class BlackHoleTests
             Assert.True(lostAt < expiry || lostAt == woke, $"Seed {seed}: presumed lost at {lostAt}, expired at {expiry}, awake since {woke}.");
         }
 
-        // Both ways of the promise were put to the test.
+        // Both cases must have occurred: a loss before the expiry, and a loss detected right after a pause.
         Assert.InRange(late, 1, 500);
     }
 
     [Fact]
-    public void In_fine_weather_a_held_session_is_never_lost()
+    public void A_held_session_is_never_lost_on_a_healthy_network()
     {
         for (int seed = 0; seed < 20; seed++)
             Assert.Equal(TimeSpan.MaxValue, Run(new Random(seed), hostile: false).LostAt);
@@ -90,7 +90,8 @@ public sealed class BlackHoleTests
         return (TimeSpan.MaxValue, touched + timeout, woke);
     }
 
-    // A cut-off server answers pings and touches nothing that counts; requests that pass touch the session even if the answer is lost.
+    // A partitioned server responds to pings but does not renew the session. A request that reaches a quorum renews it, even if the
+    // response is lost.
     private static void Send(
         ClientSession session,
         Weather weather,

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The session machine by itself: time is a number that the test sets.</summary>
+/// <summary>Tests the session state machine alone, with times that the test supplies.</summary>
 public sealed class ClientSessionTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
@@ -22,12 +22,12 @@ public sealed class ClientSessionTests
         new SessionDeadline(TimeSpan.Zero).MarginFor(TimeSpan.FromSeconds(timeout)));
 
     [Fact]
-    public void A_timeout_too_short_for_the_margin_keeps_half_of_it() => Assert.Equal(
+    public void The_margin_is_at_most_half_of_the_timeout() => Assert.Equal(
         TimeSpan.FromMilliseconds(500),
         new SessionDeadline(TimeSpan.FromSeconds(1)).MarginFor(TimeSpan.FromSeconds(1)));
 
     [Fact]
-    public void A_new_session_is_safe_from_the_sending_of_its_handshake()
+    public void A_new_sessions_deadline_counts_from_when_its_handshake_was_sent()
     {
         Connect(sentAt: At(10), answeredAt: At(12));
 
@@ -52,7 +52,7 @@ public sealed class ClientSessionTests
     [InlineData(OpCode.SetData, ErrorCode.BadVersion)]
     [InlineData(OpCode.Create2, ErrorCode.NodeExists)]
     [InlineData(OpCode.Delete, ErrorCode.NoNode)]
-    public void An_answer_that_needed_a_quorum_moves_the_deadline_to_its_sending(OpCode type, ErrorCode error)
+    public void A_quorum_response_renews_the_deadline_from_when_its_request_was_sent(OpCode type, ErrorCode error)
     {
         Connect(At(0), At(0));
 
@@ -67,7 +67,7 @@ public sealed class ClientSessionTests
     [InlineData(ErrorCode.NotReadOnly, 7)]
     [InlineData(ErrorCode.ThrottledOp, 7)]
     [InlineData(ErrorCode.NoAuth, 0)]
-    public void A_write_refused_by_the_connected_server_alone_proves_nothing(ErrorCode error, long zxid)
+    public void A_write_rejected_without_a_quorum_does_not_move_the_deadline(ErrorCode error, long zxid)
     {
         Connect(At(0), At(0));
         TimeSpan before = SafeUntil;
@@ -89,7 +89,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Resuming_on_another_server_does_not_move_the_deadline_of_a_hold()
+    public void Resuming_a_held_session_does_not_move_its_deadline()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -105,7 +105,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_shorter_timeout_negotiated_anew_shortens_the_deadline()
+    public void A_shorter_renegotiated_timeout_shortens_the_deadline()
     {
         Connect(At(0), At(0));
 
@@ -115,11 +115,11 @@ public sealed class ClientSessionTests
         Assert.Equal(At(0) + TimeSpan.FromSeconds(3), SafeUntil);
     }
 
-    /// <summary>A server that restarts, or a new leader, counts by the first timeout: it alone is in the log.</summary>
+    /// <summary>A restarted server or a new leader uses the original timeout, because only that one is in the log.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_longer_timeout_negotiated_anew_never_lengthens_the_deadline(bool fromAnotherClient)
+    public void A_longer_renegotiated_timeout_never_extends_the_deadline(bool fromAnotherClient)
     {
         if (fromAnotherClient)
             _session.Adopt(new SessionTicket(1, new byte[16], Timeout), At(0));
@@ -137,7 +137,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void While_held_the_heartbeat_needs_a_quorum_and_comes_at_least_every_quarter()
+    public void A_held_session_sends_a_quorum_heartbeat_at_least_every_quarter_of_the_timeout()
     {
         Connect(At(-5), At(-5));
         _session.Hold(true, At(0));
@@ -152,9 +152,9 @@ public sealed class ClientSessionTests
         Assert.True(_session.NextWhileConnected() <= At(2));
     }
 
-    /// <summary>As by a server whose disk is full: it answers heartbeats and refuses writes.</summary>
+    /// <summary>A server with a full disk responds to heartbeats but rejects writes.</summary>
     [Fact]
-    public void Writes_that_are_refused_put_no_heartbeat_of_a_hold_off()
+    public void Rejected_writes_do_not_postpone_the_heartbeat_of_a_held_session()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -169,15 +169,15 @@ public sealed class ClientSessionTests
         _session.Sent(needsQuorum: true, At(1.7));
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(1.7)));
 
-        // Nor does one without an answer come again at once.
+        // An unanswered heartbeat is not repeated immediately.
         _session.ProbeSent(At(1.7));
         Assert.Equal(Heartbeat.None, _session.DueHeartbeat(At(3.2)));
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(3.4)));
     }
 
-    /// <summary>The next one would be due when the session is lost already.</summary>
+    /// <summary>Otherwise the next heartbeat would be due only after the session is lost.</summary>
     [Fact]
-    public void A_write_that_waited_for_a_new_connection_does_not_stand_in_for_the_heartbeat_of_a_hold()
+    public void A_rejected_write_after_a_reconnect_does_not_replace_the_heartbeat_of_a_held_session()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -192,7 +192,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_hold_asks_for_a_quorum_at_once_only_if_none_has_answered_lately()
+    public void Holding_a_session_sends_a_quorum_heartbeat_at_once_only_without_a_recent_confirmation()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(1));
@@ -200,14 +200,14 @@ public sealed class ClientSessionTests
         Assert.Equal(SafeUntil, _session.Deadline.LostAt);
         _session.Hold(false, At(1));
 
-        // Sent is not answered.
+        // A request that was sent but not answered is not a confirmation.
         _session.Sent(needsQuorum: true, At(1.9));
         _session.Hold(true, At(2));
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(2)));
     }
 
     [Fact]
-    public void Without_a_hold_the_heartbeat_is_a_ping_and_contact_is_enough()
+    public void A_session_that_is_not_held_is_kept_alive_by_pings()
     {
         Connect(At(0), At(0));
 
@@ -220,7 +220,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_hold_on_an_idle_session_gets_the_time_of_one_confirmation_and_no_more()
+    public void Holding_an_idle_session_allows_one_grace_period_for_a_quorum_confirmation()
     {
         Connect(At(0), At(0));
         for (int at = 0; at <= 100; at += 2)
@@ -236,7 +236,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_session_presumed_lost_is_attached_to_only_to_be_closed()
+    public void A_session_presumed_lost_is_resumed_only_to_close_it()
     {
         Connect(At(0), At(0));
         Answer(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
@@ -259,7 +259,7 @@ public sealed class ClientSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_holder_keeps_the_margin_to_stop_in_before_its_old_session_is_closed(bool held)
+    public void A_lost_held_session_is_closed_only_after_the_safety_margin(bool held)
     {
         Connect(At(0), At(0));
         _session.Hold(held, At(0));
@@ -274,12 +274,12 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Zero_is_offered_only_after_a_whole_timeout_of_refusals_and_then_to_all_servers_every_other_time()
+    public void After_a_timeout_of_rejected_handshakes_every_other_pass_offers_zxid_zero()
     {
         Connect(At(0), At(0));
         Answer(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
 
-        // Two servers.
+        // Each pass tries two servers.
         List<long> offers = [];
         foreach (double pass in (double[])[1, 8.9, 9, 9.1, 9.2])
         {
@@ -300,7 +300,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_server_that_only_reads_is_not_used()
+    public void A_read_only_server_is_not_used_by_default()
     {
         _session.BeginHandshake(At(0));
 
@@ -309,7 +309,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_server_that_only_reads_is_used_for_a_session_of_that_connection_alone_if_that_is_allowed()
+    public void An_allowed_read_only_session_lasts_for_one_connection_and_never_replaces_a_normal_one()
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly: true);
         Assert.True(session.BeginHandshake(At(0)).ReadOnly);
@@ -322,7 +322,7 @@ public sealed class ClientSessionTests
         Assert.Equal(HandshakeResult.Created, session.EndHandshake(Response(2, Timeout), At(1)));
         Assert.Equal((SessionState.Connected, false), (session.State, session.IsReadOnly));
 
-        // A session that a quorum knows is not given up for reading.
+        // A session that a quorum created is not abandoned for a read-only one.
         session.Disconnected();
         Assert.False(session.BeginHandshake(At(2)).ReadOnly);
         Assert.Equal(HandshakeResult.ReadOnly, session.EndHandshake(Response(0, TimeSpan.Zero) with { ReadOnly = true }, At(2)));
@@ -333,7 +333,7 @@ public sealed class ClientSessionTests
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void A_lost_session_is_left_unclosed_only_for_reading_and_only_where_servers_refuse_its_client(bool allowReadOnly, bool refused)
+    public void A_lost_session_is_left_unclosed_only_if_read_only_is_allowed_and_servers_reject_it(bool allowReadOnly, bool refused)
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly);
         session.BeginHandshake(At(0));
@@ -352,9 +352,9 @@ public sealed class ClientSessionTests
         Assert.Equal((isLeft ? 0L : 1L, isLeft, !isLeft), (next.SessionId, next.ReadOnly, session.ClosesOldSession));
     }
 
-    /// <summary>Nobody's heartbeat finds a quorum there, and the session is no quorum's either.</summary>
+    /// <summary>A read-only server has no quorum to confirm a heartbeat, and its sessions do not depend on one.</summary>
     [Fact]
-    public void A_read_only_session_that_is_held_lives_on_by_any_answer()
+    public void A_held_read_only_session_is_kept_alive_by_any_response()
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly: true);
         session.BeginHandshake(At(0));
@@ -368,7 +368,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_read_only_session_whose_deadline_passes_has_ended_and_is_not_asked_for_again()
+    public void A_read_only_session_past_its_deadline_is_not_resumed()
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly: true);
         session.BeginHandshake(At(0));

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Who hears what, and what is established again.</summary>
+/// <summary>Which listeners receive an event, and which watches are restored after a reconnect.</summary>
 public sealed class WatchRegistryTests
 {
     private readonly WatchRegistry _registry = new();
@@ -31,9 +31,9 @@ public sealed class WatchRegistryTests
         Assert.True(_registry.MayArm("/a"));
     }
 
-    /// <summary>Servers 3.6 to 3.8 remove whatever watch of the connection stands on the path, of whatever mode.</summary>
+    /// <summary>Servers 3.6 to 3.8 remove the connection's watch on a path regardless of its mode.</summary>
     [Fact]
-    public void A_watch_is_not_removed_while_a_tree_that_waits_for_the_next_connection_has_the_same_path()
+    public void A_watch_is_not_removed_while_a_recursive_watch_on_its_path_is_pending()
     {
         var znode = new Listener();
         _registry.Add(WatchKind.Data, "/a", znode);
@@ -47,7 +47,7 @@ public sealed class WatchRegistryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_watch_whose_listener_has_left_is_not_removed_once_a_tree_has_the_same_path(bool ofChildren)
+    public void An_unused_watch_is_not_removed_once_its_path_has_a_recursive_watch(bool ofChildren)
     {
         WatchKind kind = ofChildren ? WatchKind.Children : WatchKind.Data;
         var znode = new Listener();
@@ -60,7 +60,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void Children_of_a_recursively_watched_path_are_news_of_its_list()
+    public void A_child_created_under_a_recursive_watch_notifies_children_listeners()
     {
         var children = new Listener();
         _registry.Add(WatchKind.Children, "/a", children);
@@ -74,9 +74,12 @@ public sealed class WatchRegistryTests
         Assert.Equal(["NodeChildrenChanged /a"], children.Heard);
     }
 
-    /// <summary>Its request is sent again. A server that closes at the sight of such watches would never come to refuse that.</summary>
+    /// <summary>
+    /// An unconfirmed watch is set by its own request again. A server that closes the connection on restoring such watches would otherwise
+    /// never reject that request.
+    /// </summary>
     [Fact]
-    public void A_recursive_watch_is_established_again_once_it_has_stood()
+    public void A_recursive_watch_is_restored_only_after_a_server_has_accepted_it()
     {
         _registry.Add(WatchKind.Recursive, "/a", new Listener());
         Assert.True(_registry.RecursiveSent("/a"));
@@ -90,7 +93,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void What_fired_is_not_established_again_until_it_is_armed_again()
+    public void A_watch_that_has_fired_is_not_restored()
     {
         _registry.Add(WatchKind.Data, "/a", new Listener());
         _registry.Armed(WatchKind.Data, "/a", absent: true);
@@ -120,7 +123,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void The_last_listener_takes_the_servers_watch_with_it()
+    public void Removing_the_last_listener_removes_the_servers_watch()
     {
         var first = new Listener();
         var second = new Listener();
@@ -147,7 +150,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void The_ensemble_says_who_its_servers_are()
+    public void The_server_list_is_replaced_from_the_ensembles_configuration()
     {
         ServerList list = ServerList.Parse("old:2181/app");
         QuorumConfiguration full = QuorumConfiguration.Parse(
@@ -162,7 +165,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void Every_search_can_begin_on_this_machine()
+    public void With_local_first_every_search_begins_with_a_local_server()
     {
         ServerList list = ServerList.Parse($"10.255.0.1,elsewhere.example,{Environment.MachineName}.example:1,[::1]:2", new Random(1), localFirst: true);
         ServerAddress[] first = [list.Next(), list.Next(), list.Next()];
