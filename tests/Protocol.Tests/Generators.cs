@@ -4,7 +4,7 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>Generators of everything that can stand in a record, with the corners of each type over-represented.</summary>
+/// <summary>Generators for every field type of a record, biased towards boundary values.</summary>
 internal static class Generators
 {
     /// <summary>The seed of every property.</summary>

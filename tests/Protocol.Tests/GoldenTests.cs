@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>Frames recorded between stock clients and Apache's server; Golden/README.md says how.</summary>
+/// <summary>Frames recorded between stock clients and Apache's server. Golden/README.md describes the recording.</summary>
 public sealed class GoldenTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Golden");
@@ -30,7 +30,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void The_recordings_hold_every_operation_that_a_client_can_send()
+    public void The_recordings_cover_every_operation_that_a_client_can_send()
     {
         OpCode[] internals = [OpCode.Notification, OpCode.Check, OpCode.DeleteContainer, OpCode.CreateSession, OpCode.Error];
         IEnumerable<OpCode> sent = Sessions.SelectMany(row => Index(row.Data)).Where(frame => frame.ToServer && frame.Type is not null)
@@ -39,7 +39,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void The_recordings_hold_replies_with_a_body_for_every_operation_that_has_one()
+    public void The_recordings_cover_every_reply_that_has_a_body()
     {
         IEnumerable<OpCode> replied = Sessions.SelectMany(row => Index(row.Data))
             .Where(frame => !frame.ToServer && frame.Type is not null && frame.Error == 0 && frame.Length > ReplyHeader.Size)

@@ -1,6 +1,6 @@
 namespace Coordination.Protocol.Tests;
 
-/// <summary>The syntax of configurations.</summary>
+/// <summary>The syntax of Java properties files.</summary>
 public sealed class JavaPropertiesTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class JavaPropertiesTests
     [InlineData("a=b\\", "b")]
     [InlineData("a=b\\\\", "b\\")]
     [InlineData("a=\\\n\\\n  b", "b")]
-    public void A_line_goes_on_behind_an_odd_number_of_backslashes(string text, string value) =>
+    public void A_line_continues_after_an_odd_number_of_backslashes(string text, string value) =>
         Assert.Equal([new("a", value, 1)], JavaProperties.Parse(text));
 
     [Fact]
@@ -24,9 +24,9 @@ public sealed class JavaPropertiesTests
         Assert.Equal([new("a", value, 1), new("b", "6", 2), new("c", "7", 3), new("d", "8", 5)], JavaProperties.Parse($"a={value}\rb=6\r\nc=7\n\rd=8"));
     }
 
-    /// <summary>A peer may send half a megabyte; joining it piece by piece would take gigabytes of copies.</summary>
+    /// <summary>A peer may send half a megabyte. Concatenating its lines one at a time would copy gigabytes.</summary>
     [Fact]
-    public void A_line_of_a_hundred_thousand_pieces_is_read_in_passing()
+    public void A_hundred_thousand_continuation_lines_are_parsed_with_bounded_allocation()
     {
         string text = "a=" + string.Concat(Enumerable.Repeat("x\\\n", 100_000));
         long before = GC.GetAllocatedBytesForCurrentThread();

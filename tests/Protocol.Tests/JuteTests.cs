@@ -1,6 +1,6 @@
 namespace Coordination.Protocol.Tests;
 
-/// <summary>What the reader and the writer do with the corners of jute.</summary>
+/// <summary>Edge cases of the jute reader and writer.</summary>
 public sealed class JuteTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class JuteTests
     }
 
     [Fact]
-    public void A_null_string_buffer_and_vector_is_the_length_minus_one()
+    public void A_null_string_buffer_or_vector_is_written_as_length_minus_one()
     {
         Assert.Equal("ffffffffffffffffffffffffffffffff", Written((ref JuteWriter writer) =>
         {
@@ -43,7 +43,7 @@ public sealed class JuteTests
     [InlineData("7fffffff", JuteError.Oversized)]
     [InlineData("00000008", JuteError.Truncated)]
     [InlineData("000000", JuteError.Truncated)]
-    public void A_bad_length_is_named(string hex, JuteError expected)
+    public void A_bad_length_is_reported_with_its_kind_and_offset(string hex, JuteError expected)
     {
         JuteFormatException exception = Assert.Throws<JuteFormatException>(() =>
         {
@@ -84,7 +84,7 @@ public sealed class JuteTests
     [InlineData("01", true, false)]
     [InlineData("02", true, true)]
     [InlineData("ff", true, true)]
-    public void Any_byte_but_zero_is_true_and_an_odd_one_is_reported(string hex, bool value, bool odd)
+    public void Any_nonzero_byte_is_true_and_a_value_above_one_is_flagged(string hex, bool value, bool odd)
     {
         var reader = new JuteReader(Convert.FromHexString(hex));
         Assert.Equal(value, reader.ReadBoolean());
@@ -105,7 +105,7 @@ public sealed class JuteTests
     [InlineData(OpCode.Multi)]
     [InlineData(OpCode.Sync)]
     [InlineData((OpCode)999)]
-    public void An_operation_that_no_multi_may_hold_is_refused(OpCode type)
+    public void An_operation_that_is_not_allowed_in_a_multi_is_rejected(OpCode type)
     {
         byte[] bytes = [.. Codec.Encode(new MultiHeader(type, Done: false, -1)), .. Codec.Encode(new SyncRequest("/"))];
         Assert.Equal(JuteError.InvalidValue, Assert.Throws<JuteFormatException>(() => Codec.Decode<MultiRequest>(bytes)).Error);

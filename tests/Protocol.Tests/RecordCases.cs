@@ -12,7 +12,9 @@ internal abstract class RecordCase
     /// <summary>Encodings of random values.</summary>
     public abstract Gen<byte[]> Encoded { get; }
 
-    /// <summary>Decodes and encodes again; the rest and whether an odd boolean was seen come with it.</summary>
+    /// <summary>
+    /// Decodes and re-encodes a record. Also returns the number of unread bytes and whether a boolean was neither 0 nor 1.
+    /// </summary>
     public abstract byte[] Recode(ReadOnlySpan<byte> bytes, out int remaining, out bool oddBoolean);
 }
 

@@ -25,7 +25,7 @@ public sealed class RecordTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void Encoding_what_was_decoded_gives_the_same_bytes(string name)
+    public void Every_record_round_trips_byte_for_byte(string name)
     {
         RecordCase record = RecordCases.ByName[name];
         Verify(record.Encoded, bytes =>
@@ -49,7 +49,8 @@ public sealed class RecordTests
             {
                 byte[] again = record.Recode(cut.bytes.AsSpan(0, cut.length), out _, out _);
 
-                // Optional fields stand last: a byte of the handshake, two numbers of a learner. A record without fields cannot be cut.
+                // A cut record is valid only if it lost optional trailing fields (one byte of the handshake, two numbers of a learner) or
+                // has no fields.
                 return again.Length == cut.length;
             }
             catch (JuteFormatException exception)
@@ -61,7 +62,7 @@ public sealed class RecordTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void Bytes_behind_a_record_are_left_and_counted(string name)
+    public void Bytes_after_a_record_are_left_unread(string name)
     {
         RecordCase record = RecordCases.ByName[name];
         Verify(record.Encoded.Where(bytes => !EndsWithOptionalField(name, bytes)), bytes =>
@@ -73,7 +74,7 @@ public sealed class RecordTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void Damaged_bytes_never_do_worse_than_a_format_error(string name)
+    public void Damaged_bytes_cause_at_most_a_format_error(string name)
     {
         RecordCase record = RecordCases.ByName[name];
         var damaged = from bytes in record.Encoded
@@ -85,16 +86,16 @@ public sealed class RecordTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void Random_bytes_never_do_worse_than_a_format_error(string name)
+    public void Random_bytes_cause_at_most_a_format_error(string name)
     {
         RecordCase record = RecordCases.ByName[name];
         Verify(Generators.Bytes(most: 120), bytes => DecodesOrReports(record, bytes));
     }
 
-    /// <summary>Each four bytes of an encoding in turn become an enormous, or a negative, number.</summary>
+    /// <summary>Replaces the four bytes at each offset of an encoding with a huge or negative number.</summary>
     [Theory]
     [MemberData(nameof(Records))]
-    public void A_length_bomb_allocates_next_to_nothing(string name)
+    public void A_huge_length_prefix_causes_no_large_allocation(string name)
     {
         RecordCase record = RecordCases.ByName[name];
         int[] bombs = [int.MaxValue, 0x3fff_ffff, 0x00ff_ffff, int.MinValue, -2];

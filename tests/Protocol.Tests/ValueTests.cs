@@ -18,7 +18,7 @@ public sealed class ValueTests
         Assert.Equal("0x0", Zxid.Zero.ToString());
     }
 
-    /// <summary>Apache's own documentation has the first; the others come from its <c>DigestAuthenticationProvider</c>.</summary>
+    /// <summary>The first case is from Apache's documentation. The others come from its <c>DigestAuthenticationProvider</c>.</summary>
     [Theory]
     [InlineData("u:p", "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ=")]
     [InlineData("super:test", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=")]
@@ -26,18 +26,18 @@ public sealed class ValueTests
         Assert.Equal(id, DigestIdentity.Create(Encoding.UTF8.GetBytes(credentials)));
 
     [Fact]
-    public void Without_a_colon_all_of_the_credentials_is_the_user()
+    public void Credentials_without_a_colon_are_used_whole_as_the_user_name()
     {
         Assert.StartsWith("abc:", DigestIdentity.Create("abc"u8), StringComparison.Ordinal);
         Assert.Equal(DigestIdentity.Create("u:p:q"u8), DigestIdentity.Create("u", "p:q"));
     }
 
     [Fact]
-    public void Credentials_that_are_no_utf8_are_hashed_as_apache_reads_them() =>
+    public void Credentials_with_invalid_UTF8_are_hashed_as_Apache_decodes_them() =>
         Assert.Equal(DigestIdentity.Create("u:\ufffd"u8), DigestIdentity.Create([(byte)'u', (byte)':', 0xff]));
 
     [Fact]
-    public void A_frame_is_its_length_and_its_body_however_often_the_buffer_grows()
+    public void A_frame_keeps_its_length_prefix_and_body_when_the_buffer_grows()
     {
         using var buffer = new FrameBuffer(initialCapacity: 16);
         for (int size = 0; size < 3000; size += 177)
@@ -56,7 +56,7 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public void A_frame_given_up_leaves_nothing_behind()
+    public void Truncating_discards_an_unfinished_frame()
     {
         using var buffer = new FrameBuffer();
         buffer.Write((ReadOnlySpan<byte>)[1, 2, 3]);

@@ -96,6 +96,6 @@ public sealed class ZnodePathTests
     [InlineData("/a/b", "/a", true)]
     [InlineData("/ab", "/a", false)]
     [InlineData("/a", "/a/b", false)]
-    public void At_or_below_looks_at_whole_elements(string path, string ancestor, bool expected) =>
+    public void IsAtOrBelow_compares_whole_segments(string path, string ancestor, bool expected) =>
         Assert.Equal(expected, new ZnodePath(path).IsAtOrBelow(ancestor));
 }

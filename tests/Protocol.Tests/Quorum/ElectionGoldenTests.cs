@@ -9,7 +9,7 @@ public sealed class ElectionGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void Every_message_is_written_again_with_the_same_bytes(string name)
+    public void Every_recorded_message_round_trips_byte_for_byte(string name)
     {
         foreach (RecordedItem item in Recording.Read(name))
         {
@@ -20,7 +20,7 @@ public sealed class ElectionGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void A_greeting_says_who_opens_and_where_it_listens(string name)
+    public void A_greeting_carries_the_connecting_servers_id_and_address(string name)
     {
         foreach (RecordedItem item in Recording.Read(name).Where(item => item.What == "Greeting"))
         {
@@ -52,7 +52,7 @@ public sealed class ElectionGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void A_connection_falls_into_its_messages_however_it_arrives(string name)
+    public void A_stream_is_split_into_the_same_messages_for_any_chunk_size(string name)
     {
         foreach (IReadOnlyList<RecordedItem> stream in Recording.Streams(name))
         {
@@ -62,7 +62,7 @@ public sealed class ElectionGoldenTests
     }
 
     [Fact]
-    public void The_recordings_hold_every_state_that_is_ever_told_and_the_votes_of_an_observer()
+    public void The_recordings_cover_every_transmitted_state_and_an_observers_vote()
     {
         RecordedItem[] items = [.. Recordings.SelectMany(row => Recording.Read(row.Data))];
         Assert.Equal(["Following", "Greeting", "Leading", "Looking"], items.Select(item => item.What).Distinct().Order(StringComparer.Ordinal));

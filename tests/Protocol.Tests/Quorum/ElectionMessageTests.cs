@@ -5,7 +5,7 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Election messages of every age, and what is none.</summary>
+/// <summary>Election messages in every format version, and malformed ones.</summary>
 public sealed class ElectionMessageTests
 {
     private const string Vote = "00000002" + "0000000000000003" + "0000000500000007" + "0000000000000009";
@@ -26,7 +26,7 @@ public sealed class ElectionMessageTests
     [InlineData("00000000000000060000000100000000", 6, 1, null)]
     [InlineData("00000000000000060000000200000000", 6, 2, "")]
     [InlineData("000000000000000600000002000000017a", 6, 2, "z")]
-    public void Every_format_is_told_by_its_length(string rest, long epoch, int version, string? configuration)
+    public void A_notifications_format_is_detected_from_its_length(string rest, long epoch, int version, string? configuration)
     {
         ElectionNotification notification = ElectionNotification.Read(Convert.FromHexString(Vote + rest));
         Assert.Equal(new(PeerState.Leading, 3, Zxid.Create(5, 7), 9, epoch, version, configuration), notification);
@@ -43,11 +43,11 @@ public sealed class ElectionMessageTests
         Assert.Equal(expected, Assert.Throws<JuteFormatException>(() => ElectionNotification.Read(Convert.FromHexString(Vote + rest))).Error);
 
     [Fact]
-    public void A_notification_that_was_written_is_read_again() =>
+    public void A_notification_round_trips() =>
         Verify(Notifications, notification => ElectionNotification.Read(Written(notification)) == notification);
 
     [Fact]
-    public void Random_bytes_never_do_worse_than_a_format_error()
+    public void Random_bytes_cause_at_most_a_format_error()
     {
         Verify(Generators.Bytes(most: 100), bytes => EndsWell(() => ElectionNotification.Read(bytes)));
         Verify(Generators.Bytes(most: 100), bytes => EndsWell(() => ElectionGreeting.TryRead(bytes, out _, out _)));
@@ -57,7 +57,7 @@ public sealed class ElectionMessageTests
     }
 
     [Fact]
-    public void The_greeting_of_the_reference_is_read_and_written()
+    public void A_known_greeting_round_trips_and_is_not_read_until_complete()
     {
         byte[] bytes = Convert.FromHexString("FFFFFFFFFFFF000000000000000000010000000F3132372E302E302E313A3331333131");
         for (int length = 0; length < bytes.Length; length++)
@@ -94,7 +94,7 @@ public sealed class ElectionMessageTests
     [InlineData(-65536, -1)]
     [InlineData(-65536, 2049)]
     [InlineData(-65535, int.MaxValue)]
-    public void A_greeting_out_of_bounds_is_refused_as_soon_as_that_is_known(long version, int length)
+    public void A_greeting_with_an_invalid_version_or_length_is_rejected_from_its_header(long version, int length)
     {
         byte[] bytes = new byte[20];
         BinaryPrimitives.WriteInt64BigEndian(bytes, version);

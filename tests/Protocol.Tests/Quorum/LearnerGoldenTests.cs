@@ -11,7 +11,7 @@ public sealed class LearnerGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void Every_packet_is_written_again_with_the_same_bytes(string name)
+    public void Every_recorded_packet_round_trips_byte_for_byte(string name)
     {
         foreach (RecordedItem item in Recording.Read(name).Where(item => item.What != "SnapshotStream"))
         {
@@ -25,7 +25,7 @@ public sealed class LearnerGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void A_stream_falls_into_its_packets_however_it_arrives(string name)
+    public void A_stream_is_split_into_the_same_packets_for_any_chunk_size(string name)
     {
         foreach (IReadOnlyList<RecordedItem> stream in Recording.Streams(name))
         {
@@ -35,14 +35,14 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void The_recordings_hold_every_type_of_packet()
+    public void The_recordings_cover_every_packet_type()
     {
         IEnumerable<string> seen = Recordings.SelectMany(row => Recording.Read(row.Data)).Select(item => item.What).Distinct();
         Assert.Equal(Enum.GetNames<QuorumPacketType>().Append("SnapshotStream").Order(StringComparer.Ordinal), seen.Order(StringComparer.Ordinal));
     }
 
     [Fact]
-    public void A_learner_says_who_it_is_and_promises()
+    public void The_handshake_carries_the_learners_id_and_acknowledges_the_new_epoch()
     {
         RecordedItem[] items = [.. Recording.Read("start-learners")];
         LearnerInfo info = Single(items, QuorumPacketType.FollowerInfo).ReadData<LearnerInfo>();
@@ -56,7 +56,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void A_learner_that_promised_before_says_so()
+    public void A_learner_that_already_accepted_the_epoch_marks_its_acknowledgement()
     {
         RecordedItem[] items = [.. Recording.Read("behind-learners")];
         Assert.Equal(EpochPromise.MadeBefore, Single(items, QuorumPacketType.AckEpoch).ReadData<EpochPromise>());
@@ -64,7 +64,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void The_configuration_of_a_new_leader_is_written_again_as_it_came()
+    public void The_configuration_in_a_NewLeader_packet_round_trips()
     {
         RecordedItem[] leaders = [.. Recordings.SelectMany(row => Recording.Read(row.Data)).Where(item => item.What == "NewLeader")];
         Assert.NotEmpty(leaders);
@@ -108,7 +108,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void A_moved_session_is_valid_and_an_ended_one_is_not()
+    public void Revalidation_accepts_a_moved_session_and_rejects_a_closed_one()
     {
         var verdicts = new List<RevalidateResponse>();
         var requests = new List<RevalidateRequest>();
@@ -127,7 +127,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void An_answered_ping_tells_the_sessions_that_were_heard_of()
+    public void A_ping_reply_lists_the_active_sessions()
     {
         var touches = new List<SessionTouch>();
         foreach (RecordedItem item in Recording.Read("work-learners").Where(item => item.What == "Ping" && item.ToAcceptor))
@@ -234,7 +234,7 @@ public sealed class LearnerGoldenTests
         return [.. list];
     }
 
-    /// <summary>Feeds a stream in pieces, packets and snapshots alike, and names what was found.</summary>
+    /// <summary>Feeds a stream of packets and snapshots in chunks, and returns the types that were found.</summary>
     private static List<string> Split(IReadOnlyList<RecordedItem> stream, int piece)
     {
         byte[] bytes = [.. stream.SelectMany(item => item.Bytes)];

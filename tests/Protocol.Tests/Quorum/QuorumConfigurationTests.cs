@@ -3,12 +3,12 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>The text of configurations.</summary>
+/// <summary>Parsing and formatting of quorum configurations.</summary>
 public sealed class QuorumConfigurationTests
 {
-    /// <summary>Apache's own parser and writer have made the second of each pair out of the first.</summary>
+    /// <summary>The expected texts were produced by Apache's own parser and writer.</summary>
     [Fact]
-    public void What_Apache_makes_of_a_text_we_make_of_it()
+    public void A_configuration_is_parsed_and_formatted_as_Apache_does()
     {
         string[] cases = Recording.Text("configurations.txt").Split("\n====\n", StringSplitOptions.RemoveEmptyEntries);
         Assert.True(cases.Length > 10);
@@ -28,7 +28,7 @@ public sealed class QuorumConfigurationTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void What_Apache_refuses_we_refuse_and_name_the_line(int number)
+    public void A_configuration_that_Apache_rejects_is_rejected_with_its_line(int number)
     {
         string text = RefusedTexts[number];
         QuorumConfigurationException error = Assert.Throws<QuorumConfigurationException>(() => QuorumConfiguration.Parse(text));
@@ -51,7 +51,7 @@ public sealed class QuorumConfigurationTests
     [InlineData("server.1=[::1:1:2", 1, "not of the form")]
     [InlineData("server.1=[1.2.3.4]:1:2", 1, "not of the form")]
     [InlineData("server.1=a:1:65536", 1, "has an invalid port")]
-    public void What_Apache_lets_pass_or_reports_badly_is_refused_too(string text, int line, string detail)
+    public void Mistakes_that_Apache_accepts_or_reports_poorly_are_rejected(string text, int line, string detail)
     {
         QuorumConfigurationException error = Assert.Throws<QuorumConfigurationException>(() => QuorumConfiguration.Parse(text));
         Assert.Equal(line, error.Line);
@@ -59,7 +59,7 @@ public sealed class QuorumConfigurationTests
     }
 
     [Fact]
-    public void A_line_says_all_about_a_member()
+    public void A_member_line_yields_the_role_and_all_addresses()
     {
         QuorumMember member = QuorumMember.Parse(7, "b:1:2:OBSERVER|[2001:db8::a]:3:4:observer;[::1]:2181");
         Assert.Equal((7, QuorumRole.Observer, false), (member.Id, member.Role, member.IsParticipant));
@@ -71,7 +71,7 @@ public sealed class QuorumConfigurationTests
     }
 
     [Fact]
-    public void The_order_of_lines_and_the_version_make_no_difference_between_members()
+    public void Comparing_members_ignores_line_order_and_version()
     {
         QuorumConfiguration one = QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\nversion=10");
         QuorumConfiguration other = QuorumConfiguration.Parse("version=ff\nserver.2=b:1:2:participant\nserver.1=a:1:2");
@@ -84,11 +84,11 @@ public sealed class QuorumConfigurationTests
     }
 
     [Fact]
-    public void Of_two_lines_with_one_key_the_last_counts() =>
+    public void The_last_of_two_lines_with_the_same_key_wins() =>
         Assert.Equal("b", QuorumConfiguration.Parse("server.1=a:1:2\nserver.1=b:1:2").Find(1)!.Addresses[0].Host);
 
     [Fact]
-    public void Weights_are_those_of_participants()
+    public void Only_participants_have_a_weight()
     {
         QuorumConfiguration configuration = QuorumConfiguration.Parse(
             "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\ngroup.1=1\ngroup.2=2\nweight.2=5\nweight.3=9");
@@ -97,9 +97,9 @@ public sealed class QuorumConfigurationTests
         Assert.Null(configuration.Find(4));
     }
 
-    /// <summary>Apache's servers fail on the text of a group if a member of it has no weight there.</summary>
+    /// <summary>Apache's servers fail to parse a group if one of its members has no weight line.</summary>
     [Fact]
-    public void Whoever_has_a_weight_may_be_in_a_group_and_keeps_it()
+    public void An_observer_with_a_weight_can_be_in_a_group_and_round_trips()
     {
         const string Text = "server.1=a:1:2:participant\nserver.2=b:1:2:observer\ngroup.1=1:2\nweight.1=1\nweight.2=5\nversion=0";
         QuorumConfiguration configuration = QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2:observer\ngroup.1=1:2\nweight.2=5");
@@ -110,7 +110,7 @@ public sealed class QuorumConfigurationTests
     }
 
     [Fact]
-    public void What_was_written_is_read_again()
+    public void A_random_configuration_round_trips()
     {
         var ports = Gen.Choose(1, 30_000);
         var addresses =
@@ -136,7 +136,7 @@ public sealed class QuorumConfigurationTests
     }
 
     [Fact]
-    public void Any_text_is_a_configuration_or_an_error_that_names_its_line()
+    public void Random_text_round_trips_or_throws_a_configuration_error()
     {
         string[] words =
         [

@@ -5,7 +5,7 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Packets have no length of their own; this finds their ends.</summary>
+/// <summary>Packets have no length prefix, so the reader must parse each one to find its end.</summary>
 public sealed class QuorumPacketReaderTests
 {
     private const int Limit = 1 << 16;
@@ -13,7 +13,7 @@ public sealed class QuorumPacketReaderTests
     private static readonly Gen<QuorumPacket[]> Streams = Gen.Choose(1, 6).SelectMany(count => Generators.QuorumPacket.ArrayOf(count));
 
     [Fact]
-    public void A_stream_cut_anywhere_falls_into_its_packets()
+    public void A_stream_is_split_into_the_same_packets_for_any_chunk_size()
     {
         Verify(from packets in Streams from piece in Gen.Choose(1, 60) select (packets, piece), sample =>
         {
@@ -34,7 +34,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void A_packet_is_not_there_before_its_last_byte()
+    public void A_packet_is_not_read_until_its_last_byte_arrives()
     {
         Verify(Generators.QuorumPacket, packet =>
         {
@@ -50,7 +50,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Bytes_in_one_piece_and_in_many_read_alike()
+    public void Contiguous_and_segmented_input_give_the_same_result()
     {
         Verify(Damaged(), bytes => Outcome(() => ReadWhole(bytes)) == Outcome(() => ReadPieces(bytes)));
     }
@@ -63,7 +63,7 @@ public sealed class QuorumPacketReaderTests
     [InlineData(16, int.MaxValue, JuteError.Oversized)]
     [InlineData(20, -2, JuteError.NegativeLength)]
     [InlineData(20, Limit + 1, JuteError.Oversized)]
-    public void A_length_out_of_bounds_is_refused_as_soon_as_it_is_there(int offset, int length, JuteError expected)
+    public void A_length_out_of_bounds_is_rejected_before_the_data_arrives(int offset, int length, JuteError expected)
     {
         byte[] bytes = new byte[offset + sizeof(int)];
         if (offset > 16)
@@ -86,7 +86,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Data_that_is_announced_and_does_not_come_takes_no_memory()
+    public void A_length_prefix_without_its_data_allocates_nothing()
     {
         byte[] start = new byte[40];
         BinaryPrimitives.WriteInt32BigEndian(start.AsSpan(12), Limit);
@@ -115,7 +115,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Touches_that_end_inside_one_are_an_error() =>
+    public void A_truncated_session_touch_is_an_error() =>
         Assert.Equal(JuteError.Truncated, Assert.Throws<JuteFormatException>(() =>
         {
             var touches = new SessionTouches(new byte[13]);

@@ -18,7 +18,7 @@ public sealed class QuorumReconfigurationTests
     }
 
     [Fact]
-    public void New_members_stand_instead_of_all_others() =>
+    public void A_new_member_list_replaces_all_members() =>
         Assert.Equal(
             "server.7=a:1:2:participant\nserver.8=a:3:4:participant\ngroup.1=7:8\nweight.7=2\nweight.8=1\nversion=100000007",
             Apply(null, null, "server.7=a:1:2,server.8=a:3:4,group.1=7:8,weight.7=2").ToString());
@@ -28,7 +28,7 @@ public sealed class QuorumReconfigurationTests
         Assert.Equal(3, Apply("server.4=10.0.0.2:1:2;2181", "2").Members.Count);
 
     [Fact]
-    public void Addresses_that_mean_each_machine_itself_do_not_clash() =>
+    public void Loopback_and_wildcard_addresses_do_not_conflict() =>
         Assert.Equal(5, Apply("server.4=127.0.0.1:1:2;2181,server.5=127.0.0.1:1:2;0.0.0.0:2181", null).Members.Count);
 
     [Theory]
@@ -39,11 +39,11 @@ public sealed class QuorumReconfigurationTests
     [InlineData("server.4", null, "not of the form server.N")]
     [InlineData("server.4=a=b", null, "not of the form server.N")]
     [InlineData(null, "two", "'two' is not a valid server ID")]
-    public void A_request_that_makes_no_configuration_is_refused(string? joining, string? leaving, string detail) =>
+    public void A_request_that_yields_an_invalid_configuration_is_rejected(string? joining, string? leaving, string detail) =>
         Assert.Contains(detail, Assert.Throws<QuorumConfigurationException>(() => Apply(joining, leaving)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Groups_are_named_anew_as_a_whole()
+    public void A_configuration_with_groups_can_only_be_replaced_as_a_whole()
     {
         QuorumConfiguration groups = QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1:2");
         Assert.Throws<QuorumConfigurationException>(() => QuorumReconfiguration.Apply(groups, new ReconfigRequest(null, "1", null, -1), 1));

@@ -2,20 +2,20 @@ using System.Globalization;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Something that passed between two members of an Apache ensemble; Golden/Quorum/README.md says how it was recorded.</summary>
+/// <summary>A message between two members of an Apache ensemble. Golden/Quorum/README.md describes the recording.</summary>
 /// <param name="Opener">The member that opened the connection.</param>
-/// <param name="Acceptor">The other one.</param>
+/// <param name="Acceptor">The member that accepted it.</param>
 /// <param name="Connection">The connection's number in the recording.</param>
-/// <param name="ToAcceptor">The direction.</param>
+/// <param name="ToAcceptor">Whether the message was sent to the acceptor.</param>
 /// <param name="What">A type of packet, <c>SnapshotStream</c>, <c>Greeting</c>, or the state in a notification.</param>
 /// <param name="Number">The zxid, or the version of a greeting.</param>
-/// <param name="Bytes">All of it.</param>
+/// <param name="Bytes">The complete message.</param>
 internal sealed record RecordedItem(int Opener, int Acceptor, int Connection, bool ToAcceptor, string What, long Number, byte[] Bytes)
 {
     public override string ToString() => $"{Opener} {(ToAcceptor ? '>' : '<')} {Acceptor} {What} {Number:x}";
 }
 
-/// <summary>The recordings.</summary>
+/// <summary>Loads the recordings in Golden/Quorum.</summary>
 internal static class Recording
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Golden", "Quorum");
@@ -46,7 +46,7 @@ internal static class Recording
 
     public static string Text(string file) => File.ReadAllText(Path.Combine(Folder, file));
 
-    /// <summary>What went one way over one connection, in one piece.</summary>
+    /// <summary>Groups a recording's messages by connection and direction.</summary>
     public static IEnumerable<IReadOnlyList<RecordedItem>> Streams(string name) =>
         Read(name).GroupBy(item => (item.Connection, item.ToAcceptor)).Select(group => group.ToArray());
 

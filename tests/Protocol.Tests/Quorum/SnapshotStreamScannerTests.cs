@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Where a snapshot on a link ends.</summary>
+/// <summary>The scanner finds the end of a snapshot on a learner connection.</summary>
 public sealed class SnapshotStreamScannerTests
 {
     private static readonly Gen<byte[]> Bodies =
@@ -15,7 +15,7 @@ public sealed class SnapshotStreamScannerTests
     private static readonly byte[] Signature = [0, 0, 0, 10, .. "BenWasHere"u8];
 
     [Fact]
-    public void The_end_is_found_however_the_stream_arrives()
+    public void The_end_is_found_for_any_chunk_size()
     {
         Verify(from body in Bodies from piece in Gen.Choose(1, 50) select (body, piece), sample =>
         {
@@ -34,7 +34,7 @@ public sealed class SnapshotStreamScannerTests
     }
 
     [Fact]
-    public void A_recorded_snapshot_is_all_body_and_signature()
+    public void A_recorded_snapshot_consists_of_a_body_and_the_signature()
     {
         RecordedItem item = Assert.Single(Recording.Read("join-learners"), item => item.What == "SnapshotStream" && item.Acceptor == 2 && item.Opener == 3);
         var scanner = new SnapshotStreamScanner();
@@ -43,7 +43,7 @@ public sealed class SnapshotStreamScannerTests
         Assert.Equal(item.Bytes.Length - Signature.Length, body);
         Assert.Equal([0, 0, 0, 1, (byte)'/'], item.Bytes[(body - 5)..body]);
 
-        // The root, /zookeeper, its quota and config, and what the test's client had made.
+        // The root, /zookeeper, its quota and config children, and one znode that the recording's client created.
         Assert.Equal(5, scanner.ZnodeCount);
         using var output = new FrameBuffer();
         var writer = new JuteWriter(output);
@@ -53,7 +53,7 @@ public sealed class SnapshotStreamScannerTests
     }
 
     [Fact]
-    public void Half_a_snapshot_is_not_complete()
+    public void A_truncated_snapshot_is_not_complete()
     {
         byte[] bytes = [.. Body(1, [null], [("", null), ("/a", [1])]), .. Signature];
         for (int length = 0; length < bytes.Length; length++)
@@ -74,7 +74,7 @@ public sealed class SnapshotStreamScannerTests
     [InlineData("0000000000000000000000012f0000000b", JuteError.InvalidValue)]
     [InlineData("0000000000000000000000012f0000000a42656e57617348657266", JuteError.InvalidValue)]
     [InlineData("0000000000000001000000000000000100000001000000007fffffff", JuteError.Oversized)]
-    public void A_stream_that_can_be_no_snapshot_is_refused_where_that_shows(string hex, JuteError expected)
+    public void An_invalid_snapshot_is_rejected_at_the_first_byte_that_proves_it(string hex, JuteError expected)
     {
         byte[] bytes = Convert.FromHexString(hex);
         var scanner = new SnapshotStreamScanner();
@@ -84,7 +84,7 @@ public sealed class SnapshotStreamScannerTests
     }
 
     [Fact]
-    public void Any_bytes_are_scanned_without_memory()
+    public void Scanning_tolerates_random_bytes_and_does_not_buffer_its_input()
     {
         Verify(Generators.Bytes(most: 200), bytes =>
         {
