@@ -22,7 +22,7 @@ public sealed class CallerTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task HttpClient_follows_the_instances_beside_the_service_defaults(bool defaultsFirst)
+    public async Task HttpClient_tracks_the_instances_when_combined_with_the_service_defaults(bool defaultsFirst)
     {
         Backend configured = await _fixture.StartBackendAsync("configured", "other");
         Backend a = await _fixture.StartBackendAsync("a");

@@ -9,13 +9,13 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>The handler of <c>AddCoordinationServiceDiscovery</c> beside Aspire's service defaults, and under gRPC.</summary>
+/// <summary>Tests the handler of <c>AddCoordinationServiceDiscovery</c> with Aspire's service defaults and with gRPC.</summary>
 public sealed class HandlerTests
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Handler_resolves_both_schemes_beside_the_service_defaults(bool defaultsFirst)
+    public async Task Handler_resolves_both_schemes_when_combined_with_the_service_defaults(bool defaultsFirst)
     {
         await using Fixture fixture = await StartAsync();
         await fixture.StartBackendAsync("a");

@@ -236,7 +236,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Timeout_of_days_stops_the_start()
+    public async Task Timeout_of_days_is_rejected_at_startup()
     {
         var error = await Assert.ThrowsAsync<OptionsValidationException>(() => StartCallerAsync(timeout: TimeSpan.FromDays(5)));
 
