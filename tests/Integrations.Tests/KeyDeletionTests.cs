@@ -48,7 +48,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task The_deletion_order_decides_and_not_the_names()
+    public async Task Deletion_follows_the_managers_order_and_not_the_znode_names()
     {
         await using ServiceProvider app = Start();
         ICoordinationClient client = app.GetRequiredService<ICoordinationClient>();

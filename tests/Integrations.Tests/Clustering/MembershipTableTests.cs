@@ -89,7 +89,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [InlineData("null")]
     [InlineData("{}")]
     [InlineData("""{"SiloAddress":{"SiloAddress":"host"}}""")]
-    public async Task An_unreadable_row_is_named(string json)
+    public async Task An_unreadable_row_fails_with_its_path(string json)
     {
         await _client.CreateOrSetAsync("/shop/10.0.0.1:11111@1", json);
 
@@ -173,7 +173,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_write_during_a_read_does_not_tear_it(int beforeRequest)
+    public async Task A_write_during_a_read_still_yields_a_consistent_table(int beforeRequest)
     {
         // Enough rows for two requests.
         IZnodeTransaction rows = _client.BeginTransaction();
@@ -188,7 +188,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task Of_concurrent_writes_to_one_version_exactly_one_succeeds()
+    public async Task Exactly_one_of_several_concurrent_writes_to_one_version_succeeds()
     {
         TableVersion next = (await _table.ReadAllAsync()).Version.Next();
 
@@ -287,13 +287,13 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [InlineData("")]
     [InlineData("..")]
     [InlineData("shop/")]
-    public void A_cluster_id_that_is_no_path_is_rejected(string clusterId) => Assert.Contains(
+    public void A_cluster_id_that_is_not_a_valid_path_is_rejected(string clusterId) => Assert.Contains(
         "ClusterId",
         Assert.Throws<OrleansConfigurationException>(() => Resolve<IMembershipTable>(_client, clusterId)).Message,
         StringComparison.Ordinal);
 
     [Fact]
-    public void A_missing_client_names_the_registration() => Assert.Contains(
+    public void A_missing_client_fails_with_advice_to_call_AddCoordination() => Assert.Contains(
         "AddCoordination",
         Assert.Throws<OrleansConfigurationException>(() => Resolve<IMembershipTable>(client: null)).Message,
         StringComparison.Ordinal);

@@ -10,7 +10,7 @@ public enum PrimitiveKind
     Semaphore,
 }
 
-/// <summary>The four ways to acquire, which DistributedLock's primitives have under different names.</summary>
+/// <summary>Adapts the four acquire methods, which have different names on each of DistributedLock's primitives.</summary>
 public sealed record Primitive(
     string Name,
     Func<TimeSpan, CancellationToken, IDistributedSynchronizationHandle?> TryAcquire,
