@@ -10,7 +10,7 @@ public sealed class BlockingTests
     [InlineData("client.DeleteAsync(\"/a\").AsTask().GetAwaiter().GetResult();")]
     [InlineData("client.DeleteAsync(\"/a\").ConfigureAwait(false).GetAwaiter().GetResult();")]
     [InlineData("var pending = mutex.InspectAsync().AsTask(); pending.Wait(); Console.WriteLine(pending.Result);")]
-    public async Task A_thread_that_waits_for_the_library_is_reported(string body)
+    public async Task Blocking_on_a_task_of_the_library_is_reported(string body)
     {
         string[] reports = await Snippet.ReportsAsync(body);
 
@@ -23,5 +23,5 @@ public sealed class BlockingTests
     [InlineData("Other().Wait(); Other().GetAwaiter().GetResult();")]
     [InlineData("var pending = mutex.InspectAsync().AsTask(); await Task.WhenAll(pending, Other()); Console.WriteLine(pending.Result);")]
     [InlineData("var pending = mutex.InspectAsync(); if (pending.IsCompleted) Console.WriteLine(pending.Result);")]
-    public async Task An_await_and_the_result_of_a_completed_task_are_not(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+    public async Task Awaiting_or_reading_a_completed_task_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
 }

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>The body of a method, as a user of the packages would write it, and what the analyzers say of it.</summary>
+/// <summary>Compiles a method body as a user of the packages would write it, and runs the analyzers on it.</summary>
 internal static class Snippet
 {
     private const string Frame = """
@@ -42,7 +42,7 @@ internal static class Snippet
     ];
 
     /// <summary>Runs all analyzers.</summary>
-    /// <returns>For each report its rule and the code it points at, in the order of the code.</returns>
+    /// <returns>The rule ID and the flagged code of each diagnostic, in source order.</returns>
     public static async Task<string[]> ReportsAsync(string body)
     {
         CancellationToken cancelled = TestContext.Current.CancellationToken;

@@ -10,7 +10,7 @@ public sealed class SubscriptionTests
     [InlineData("latch.Changes.Subscribe(static _ => { });")]
     [InlineData("client?.SessionChanges.Subscribe(static _ => { });")]
     [InlineData("IZnodeCache cache = null!; cache.Subscribe(static _ => { });")]
-    public async Task A_subscription_that_nobody_can_end_is_reported(string body) =>
+    public async Task A_subscription_that_cannot_be_disposed_is_reported(string body) =>
         Assert.StartsWith("COORD004 ", Assert.Single(await Snippet.ReportsAsync(body)), StringComparison.Ordinal);
 
     [Theory]
@@ -19,5 +19,5 @@ public sealed class SubscriptionTests
     [InlineData("_ = client.Observe(\"/a\").Subscribe(static _ => { });")]
     [InlineData("client.Observe(\"/a\").Subscribe(static _ => { }, CancellationToken.None);")]
     [InlineData("Observable.Return(1).Subscribe(static _ => { });")]
-    public async Task One_that_is_kept_or_meant_to_last_is_not(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+    public async Task A_deliberately_kept_subscription_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
 }
