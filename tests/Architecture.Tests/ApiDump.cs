@@ -70,7 +70,7 @@ internal static class ApiDump
         text.Append('\n');
     }
 
-    /// <summary>Accessors show up with their property, and what a record generates follows from its being one.</summary>
+    /// <summary>Accessors are listed with their property, and a record's generated members are implied by the record.</summary>
     private static bool IsNoise(ISymbol member) =>
         member is INamedTypeSymbol or IMethodSymbol { AssociatedSymbol: not null }
         || member.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute")

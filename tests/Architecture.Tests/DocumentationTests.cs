@@ -62,7 +62,7 @@ public sealed partial class DocumentationTests
         return null;
     }
 
-    /// <summary>Headings become anchors: lower case, spaces as hyphens, punctuation gone.</summary>
+    /// <summary>Converts headings to anchors: lower case, with hyphens for spaces and without punctuation.</summary>
     private static HashSet<string> Anchors(string text) =>
     [
         .. from line in text.Split('\n')

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>The repository's own files. Build output does not belong to them.</summary>
+/// <summary>Reads the repository's files, excluding build output.</summary>
 internal static class Repository
 {
     private static readonly ConcurrentDictionary<string, CompilationUnitSyntax> Parsed = new(StringComparer.Ordinal);
@@ -12,7 +12,7 @@ internal static class Repository
     /// <summary>The directory of the solution.</summary>
     public static string Root { get; } = FindRoot();
 
-    /// <summary>All C# files below some folders of the root, as paths relative to it with <c>/</c>.</summary>
+    /// <summary>Returns the C# files under the given folders, as paths relative to the root with <c>/</c> separators.</summary>
     public static IEnumerable<string> Sources(params string[] folders) => Files("*.cs", folders);
 
     public static IEnumerable<string> Files(string pattern, params string[] folders) =>
@@ -30,7 +30,7 @@ internal static class Repository
     public static CompilationUnitSyntax Parse(string relative) =>
         Parsed.GetOrAdd(relative, file => (CompilationUnitSyntax)CSharpSyntaxTree.ParseText(Text(file), path: file).GetRoot());
 
-    /// <summary>The rows of the one Markdown table whose first column has this title, without its head.</summary>
+    /// <summary>Returns the rows, without the header, of the Markdown table whose first column has this title.</summary>
     public static IReadOnlyList<string[]> Table(string document, string firstColumn)
     {
         string[] lines = Text(document).Split('\n');
@@ -44,7 +44,7 @@ internal static class Repository
         ];
     }
 
-    /// <summary>The words of a table's cell.</summary>
+    /// <summary>Splits a table cell at its commas.</summary>
     public static string[] Words(string cell) => cell.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static string FindRoot()

@@ -1,6 +1,6 @@
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Shows every violation of a rule, not the first few.</summary>
+/// <summary>Asserts that a rule holds, and lists all violations instead of only the first few.</summary>
 internal static class Rule
 {
     public static void HasNoViolations(IEnumerable<string?> violations)

@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>
-/// The server's sources bound to their symbols, so that a rule sees what a name means and not how it is spelled. Source generators do
-/// not run here; what they would add is of no interest to the rules.
+/// A compilation of the server's sources, so that rules can check symbols instead of spellings. Source generators do not run, because no
+/// rule depends on their output.
 /// </summary>
 internal static class ServerCompilation
 {
@@ -19,14 +19,14 @@ internal static class ServerCompilation
     private static readonly ConcurrentDictionary<string, Lazy<MetadataReference>> References = new(StringComparer.Ordinal);
     private static readonly Lazy<SemanticModel[]> Models = new(Create);
 
-    /// <summary>The files of one folder of the server with their meaning.</summary>
+    /// <summary>Returns the syntax tree and semantic model of each file in one folder of the server.</summary>
     public static IEnumerable<(string File, SyntaxNode Root, SemanticModel Model)> Folder(string folder) =>
         from model in Models.Value
         let tree = model.SyntaxTree
         where tree.FilePath.StartsWith($"src/Server/{folder}/", StringComparison.Ordinal)
         select (tree.FilePath, tree.GetRoot(), model);
 
-    /// <summary>The folder of the server in which a symbol is declared; null if it is declared elsewhere.</summary>
+    /// <summary>Returns the server folder that declares a symbol, or null if it is declared elsewhere.</summary>
     public static string? FolderOf(ISymbol? symbol)
     {
         const string prefix = "Coordination.Server.";

@@ -21,7 +21,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void No_key_has_two_meanings()
+    public void Every_setting_key_is_unique()
     {
         string[] names = [.. ServerSettings.Supported.SelectMany(static setting => setting.Names)];
         Assert.Equal(names.Length, names.Distinct(StringComparer.Ordinal).Count());
@@ -30,7 +30,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void Every_default_is_allowed()
+    public void The_default_options_are_valid()
     {
         CoordinationServerOptions.ForConfigurationFile().Validate();
         new CoordinationServerOptions().Validate();
