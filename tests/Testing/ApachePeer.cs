@@ -2,19 +2,19 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>How a member of an Apache ensemble is to be started.</summary>
+/// <summary>The options of an <see cref="ApachePeer"/>.</summary>
 public sealed record ApachePeerOptions
 {
-    /// <summary>Its number.</summary>
+    /// <summary>The server ID.</summary>
     public required long Id { get; init; }
 
-    /// <summary>Its client port.</summary>
+    /// <summary>The client port.</summary>
     public required int ClientPort { get; init; }
 
-    /// <summary>The lines <c>server.N=…</c> of all members, and of groups and weights.</summary>
+    /// <summary>The <c>server.N=…</c> lines of all members, and any group and weight lines.</summary>
     public required IReadOnlyList<string> Members { get; init; }
 
-    /// <summary>Lines for <c>zoo.cfg</c> on top of the usual ones, by key.</summary>
+    /// <summary>Settings for <c>zoo.cfg</c> that add to or override the defaults.</summary>
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();
 
     /// <summary>System properties (<c>-Dname=value</c>).</summary>
@@ -22,8 +22,8 @@ public sealed record ApachePeerOptions
 }
 
 /// <summary>
-/// Apache ZooKeeper's own server as a member of an ensemble, in a process of its own on loopback. It is started without waiting for it to
-/// serve: that takes a quorum.
+/// An Apache ZooKeeper ensemble member in its own process on loopback. Starting it does not wait until it serves, because that requires a
+/// quorum.
 /// </summary>
 public sealed class ApachePeer : IAsyncDisposable
 {
@@ -37,12 +37,10 @@ public sealed class ApachePeer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The server is stopped.</exception>
     public RunningProcess Process => _process ?? throw new InvalidOperationException("The server is stopped.");
 
-    /// <summary>Where snapshots and logs are (below <c>version-2</c>), and <c>myid</c>.</summary>
+    /// <summary>The directory that contains <c>myid</c> and, under <c>version-2</c>, the snapshots and logs.</summary>
     public string DataDirectory => _home.Combine("data");
 
     /// <summary>Starts a member. Skips the test if Apache is not installed.</summary>
-    /// <param name="options">Who it is.</param>
-    /// <returns>The starting server.</returns>
     public static ApachePeer Start(ApachePeerOptions options)
     {
         Peers.Require(Peer.Apache);
@@ -53,7 +51,7 @@ public sealed class ApachePeer : IAsyncDisposable
         return peer;
     }
 
-    /// <summary>Starts a killed member again, on its data.</summary>
+    /// <summary>Restarts a killed member with its existing data.</summary>
     public void Restart() => _process = RunningProcess.Start(
         Peers.Java,
         [
@@ -74,18 +72,14 @@ public sealed class ApachePeer : IAsyncDisposable
         ],
         new ProcessOptions { WorkingDirectory = _home.Path });
 
-    /// <summary>Kills it at once (SIGKILL) and waits for its end.</summary>
-    /// <returns>A task that completes when the process is gone.</returns>
+    /// <summary>Kills the process (SIGKILL) and waits until it exits.</summary>
     public async Task KillAsync()
     {
         if (Interlocked.Exchange(ref _process, null) is { } process)
             await process.DisposeAsync();
     }
 
-    /// <summary>Waits until the word <c>srvr</c> names a mode.</summary>
-    /// <param name="mode">For example <c>leader</c>.</param>
-    /// <param name="timeout">How long to wait.</param>
-    /// <returns>Whether it came to be in that mode in time.</returns>
+    /// <summary>Waits until <c>srvr</c> reports a mode such as <c>leader</c>. Returns false on timeout.</summary>
     public async Task<bool> IsInModeAsync(string mode, TimeSpan timeout)
     {
         using CancellationTokenSource limit = new(timeout);
@@ -101,8 +95,7 @@ public sealed class ApachePeer : IAsyncDisposable
         }
     }
 
-    /// <summary>What it has said, for messages about failures.</summary>
-    /// <returns>Its number and its output.</returns>
+    /// <summary>Returns the server ID and the process output, for failure messages.</summary>
     public override string ToString() => $"server.{_options.Id}\n{_process?.Output}\n{_process?.Error}";
 
     /// <inheritdoc/>

@@ -1,9 +1,9 @@
 namespace Coordination.Testing;
 
-/// <summary>How Apache's server is to be started.</summary>
+/// <summary>The options of an <see cref="ApacheServer"/>.</summary>
 public sealed record ApacheServerOptions : ServerProcessOptions;
 
-/// <summary>Apache ZooKeeper's own standalone server.</summary>
+/// <summary>A standalone Apache ZooKeeper server.</summary>
 public sealed class ApacheServer : ServerProcess
 {
     private ApacheServer(ServerProcessOptions options)
@@ -12,9 +12,6 @@ public sealed class ApacheServer : ServerProcess
     }
 
     /// <summary>Starts a server and waits until it serves. Skips the test if Apache is not installed.</summary>
-    /// <param name="options">Settings.</param>
-    /// <param name="cancellationToken">Ends the wait and the server.</param>
-    /// <returns>The serving server.</returns>
     public static Task<ApacheServer> StartAsync(ServerProcessOptions? options = null, CancellationToken cancellationToken = default)
     {
         Peers.Require(Peer.Apache);

@@ -4,7 +4,7 @@ using Coordination.Server.Hosting;
 
 namespace Coordination.Testing;
 
-/// <summary>Our server in this process, with a hand on its sequence counters: nobody waits for two thousand million creates.</summary>
+/// <summary>An in-process server whose sequence counters a test can set, instead of creating two billion znodes.</summary>
 public sealed class CountedServer : IAsyncDisposable
 {
     private readonly TempDirectory _directory;
@@ -16,11 +16,10 @@ public sealed class CountedServer : IAsyncDisposable
         _host = host;
     }
 
-    /// <summary>Where clients connect.</summary>
+    /// <summary>The server's connection string.</summary>
     public string ConnectionString => _host.Endpoint.ToString();
 
-    /// <summary>Starts a server on a free port of loopback.</summary>
-    /// <returns>The serving server.</returns>
+    /// <summary>Starts a server on a free loopback port.</summary>
     public static async Task<CountedServer> StartAsync()
     {
         var directory = new TempDirectory();
@@ -28,10 +27,7 @@ public sealed class CountedServer : IAsyncDisposable
         return new(directory, await ServerHost.StartAsync(options, new ServerEnvironment(), CancellationToken.None));
     }
 
-    /// <summary>Moves the counter that sequential names below a znode come from.</summary>
-    /// <param name="path">The parent; it must exist.</param>
-    /// <param name="next">The next number, above the present one.</param>
-    /// <returns>Completes when it is so.</returns>
+    /// <summary>Sets the sequence number of an existing znode's next child. It must be higher than the current one.</summary>
     public Task SetNextNumberAsync(string path, int next) => _host.CallAsync((replica, _) =>
     {
         replica.State.Tree.RaiseParent(path + "/any", next, new Zxid(1));

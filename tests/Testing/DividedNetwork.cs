@@ -5,21 +5,20 @@ using System.Net.Sockets;
 namespace Coordination.Testing;
 
 /// <summary>
-/// A network of its own: each host is a network namespace, and all of them, with this machine, hang on one bridge. Hosts can be cut off from
-/// everybody, from all other hosts, and pairs of them from each other, also in one direction alone; what is sent then vanishes without a word.
-/// Needs root.
+/// A private network in which each host is a network namespace, connected to this machine by one bridge. A test can isolate a host, or
+/// block a pair of hosts in one or both directions. Blocked packets are dropped silently. Requires root.
 /// </summary>
 public sealed class DividedNetwork : IAsyncDisposable
 {
     private const string Ip = Peers.IpTool;
     private const string Bridge = Peers.BridgeTool;
 
-    /// <summary>The address of a card that no host has: what is sent to it is carried to everybody and taken by nobody.</summary>
+    /// <summary>A MAC address that no host has, so frames sent to it are flooded and then ignored.</summary>
     private const string NobodysCard = "02:00:00:00:00:01";
 
     /// <summary>
-    /// The port of loopback that belongs to the first prefix, and so on: whoever listens there has it, on the whole machine. Two networks with
-    /// one prefix would be two ways to the same addresses.
+    /// The first of the loopback ports that reserve address prefixes. Listening on a prefix's port claims it for the whole machine, because
+    /// two networks with the same prefix would have conflicting routes.
     /// </summary>
     private const int FirstClaim = 9_500;
 
@@ -36,9 +35,7 @@ public sealed class DividedNetwork : IAsyncDisposable
         (_claim, _prefix) = ClaimPrefix();
     }
 
-    /// <summary>Makes a network. Skips the test where that cannot be done.</summary>
-    /// <param name="size">How many hosts; they are numbered from 1 on.</param>
-    /// <returns>The network.</returns>
+    /// <summary>Creates a network with hosts numbered from 1. Skips the test if namespaces are unavailable.</summary>
     public static async Task<DividedNetwork> CreateAsync(int size)
     {
         Peers.Require(Peer.Namespaces);
@@ -55,33 +52,23 @@ public sealed class DividedNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>The address of a host.</summary>
-    /// <param name="host">Its number.</param>
-    /// <returns>An IPv4 address.</returns>
+    /// <summary>Returns a host's IPv4 address.</summary>
     public string AddressOf(long host) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}.{host}");
 
-    /// <summary>What is to be put in front of a program that is to run there.</summary>
-    /// <param name="host">The host's number.</param>
-    /// <returns>A program and its arguments.</returns>
+    /// <summary>Returns the command prefix that runs a program on a host.</summary>
     public IReadOnlyList<string> FrontOf(long host) => [Ip, "netns", "exec", Namespace(host)];
 
-    /// <summary>Cuts a host off from all others, and from this machine.</summary>
-    /// <param name="host">Its number.</param>
-    /// <returns>When it is done.</returns>
+    /// <summary>Disconnects a host from all other hosts and from this machine.</summary>
     public Task CutOffAsync(long host) => RunAsync(Ip, "link", "set", Port(host), "nomaster");
 
-    /// <summary>Cuts hosts off from each other; all others, and this machine, still reach them.</summary>
-    /// <param name="hosts">Their numbers.</param>
-    /// <returns>When it is done.</returns>
+    /// <summary>Disconnects the given hosts from each other. All other hosts and this machine can still reach them.</summary>
     public async Task DivideAsync(params long[] hosts)
     {
         foreach (long host in hosts)
             await RunAsync(Bridge, "link", "set", "dev", Port(host), "isolated", "on");
     }
 
-    /// <summary>Cuts a host off from all other hosts, which still reach each other; this machine reaches it too.</summary>
-    /// <param name="host">Its number.</param>
-    /// <returns>When it is done.</returns>
+    /// <summary>Disconnects a host from all other hosts, but not from this machine.</summary>
     public async Task SeparateAsync(long host)
     {
         for (int other = 1; other <= _size; other++)
@@ -93,17 +80,12 @@ public sealed class DividedNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Has everything vanish that a host sends to another one; what that one sends still arrives.</summary>
-    /// <param name="host">Who is not heard.</param>
-    /// <param name="by">By whom.</param>
-    /// <returns>When it is done.</returns>
+    /// <summary>Drops everything that <paramref name="host"/> sends to <paramref name="by"/>. The opposite direction still works.</summary>
     public Task SilenceAsync(long host, long by) =>
         RunAsync(Ip, "-n", Namespace(host), "neigh", "replace", AddressOf(by), "lladdr", NobodysCard, "dev", "eth0", "nud", "permanent");
 
-    /// <summary>Breaks the connections of all other hosts with a separated one at their end: they notice at once, and it notices nothing.</summary>
+    /// <summary>Closes the other hosts' connections to a separated host. They notice at once, and the separated host does not.</summary>
     /// <remarks>Needs a kernel with <c>CONFIG_INET_DIAG_DESTROY</c>, as Debian's are.</remarks>
-    /// <param name="host">Its number.</param>
-    /// <returns>When it is done.</returns>
     public async Task BreakWithAsync(long host)
     {
         for (int other = 1; other <= _size; other++)
@@ -113,8 +95,7 @@ public sealed class DividedNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Everybody reaches everybody again.</summary>
-    /// <returns>When it is done.</returns>
+    /// <summary>Restores all links.</summary>
     public async Task HealAsync()
     {
         for (int host = 1; host <= _size; host++)
@@ -128,7 +109,7 @@ public sealed class DividedNetwork : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        // With a namespace goes its end of the wire, and with that the other one.
+        // Deleting a namespace deletes its end of the veth pair, and with it the other end.
         for (int host = 1; host <= _size; host++)
             await ProcessRunner.RunAsync(Ip, ["netns", "del", Namespace(host)]);
         await ProcessRunner.RunAsync(Ip, ["link", "del", _name]);
@@ -151,14 +132,14 @@ public sealed class DividedNetwork : IAsyncDisposable
             }
             catch (SocketException)
             {
-                // Somebody else has it.
+                // Another network has claimed this prefix.
             }
 
             claim.Dispose();
         }
     }
 
-    /// <summary>Whether this machine has its address in such a network already: tests that were killed leave their networks behind.</summary>
+    /// <summary>Whether this machine already has an address with the prefix. A killed test leaves its network behind.</summary>
     private static bool IsLeftBehind(string prefix)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -1,8 +1,8 @@
 namespace Coordination.Testing;
 
 /// <summary>
-/// Waits for what tells nobody when it changes: counts that a server shows on request, descriptors of a process. Everything that has an
-/// event is to be awaited instead.
+/// Polls for state that raises no event, such as a server's counters or a process's file descriptors. If there is an event, await that
+/// instead.
 /// </summary>
 public static class Eventually
 {
@@ -10,12 +10,8 @@ public static class Eventually
     private const int FirstInterval = 10;
     private const int LongestInterval = 100;
 
-    /// <summary>Waits until a condition holds.</summary>
-    /// <param name="condition">The condition; asked again and again.</param>
-    /// <param name="patience">After this the wait fails.</param>
-    /// <param name="excuse">What to say then.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="TimeoutException">It never held.</exception>
+    /// <summary>Polls until a condition holds. <paramref name="excuse"/> supplies the message for a timeout.</summary>
+    /// <exception cref="TimeoutException">The condition did not hold within <paramref name="patience"/>.</exception>
     public static async Task HoldsAsync(
         Func<Task<bool>> condition, TimeSpan patience, Func<string> excuse, CancellationToken cancellationToken = default)
     {
@@ -23,7 +19,7 @@ public static class Eventually
         deadline.CancelAfter(patience);
         for (int interval = FirstInterval; ; interval = Math.Min(interval + FirstInterval, LongestInterval))
         {
-            // Asked before the look: after a look that a busy machine held up until the deadline there is another one.
+            // Read before the condition, so that a check delayed past the deadline is followed by one more check.
             bool isLast = deadline.IsCancellationRequested;
             if (await condition())
                 return;
@@ -37,12 +33,8 @@ public static class Eventually
         }
     }
 
-    /// <summary>Waits until a condition holds.</summary>
-    /// <param name="condition">The condition; asked again and again.</param>
-    /// <param name="patience">After this the wait fails.</param>
-    /// <param name="excuse">What to say then.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="TimeoutException">It never held.</exception>
+    /// <summary>Polls until a condition holds. <paramref name="excuse"/> supplies the message for a timeout.</summary>
+    /// <exception cref="TimeoutException">The condition did not hold within <paramref name="patience"/>.</exception>
     public static Task HoldsAsync(
         Func<bool> condition, TimeSpan patience, Func<string> excuse, CancellationToken cancellationToken = default) =>
         HoldsAsync(() => Task.FromResult(condition()), patience, excuse, cancellationToken);

@@ -4,10 +4,10 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>One connection through a <see cref="FaultProxy"/>: two pumps that carry frames.</summary>
+/// <summary>One connection through a <see cref="FaultProxy"/>, with a loop that forwards frames in each direction.</summary>
 internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
 {
-    /// <summary>Above this a length word is none: a four-letter word, or garbage that must arrive unchanged.</summary>
+    /// <summary>A larger length prefix is not a frame, but a four-letter command or garbage that must be forwarded unchanged.</summary>
     private const int MaxFrame = 64 * 1024 * 1024;
 
     private readonly CancellationTokenSource _cut = CancellationTokenSource.CreateLinkedTokenSource(proxy.Stopping);
@@ -23,7 +23,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // Closed already.
+            // The socket is already closed.
         }
 
         socket.Dispose();
@@ -54,7 +54,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         }
         catch (Exception exception) when (IsEnd(exception))
         {
-            // The server is not there, or the link was cut: the client sees a reset.
+            // The server is unreachable or the link was cut. The client sees a reset.
         }
 
         Reset(client);
@@ -68,7 +68,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         {
             await CarryAsync(from, to, direction, gate);
 
-            // The end of the stream is news too, and a black hole keeps it back.
+            // A black hole also delays the end of the stream.
             await gate.PassAsync(_cut.Token);
             to.Shutdown(SocketShutdown.Send);
         }
@@ -155,7 +155,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         }
         catch (OperationCanceledException)
         {
-            // Cut while held back.
+            // The link was cut during a black hole.
         }
     }
 

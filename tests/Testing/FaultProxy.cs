@@ -17,29 +17,29 @@ public enum FrameDirection
 /// <summary>What happens to a frame.</summary>
 public enum FrameVerdict
 {
-    /// <summary>It travels on.</summary>
+    /// <summary>The frame is forwarded.</summary>
     Forward,
 
-    /// <summary>It vanishes; the connection stays.</summary>
+    /// <summary>The frame is dropped, and the connection stays open.</summary>
     Drop,
 
-    /// <summary>It vanishes, and both ends see their connection reset.</summary>
+    /// <summary>The frame is dropped, and the connection is reset at both ends.</summary>
     Cut,
 
-    /// <summary>It travels on, then both ends see their connection reset.</summary>
+    /// <summary>The frame is forwarded, and then the connection is reset at both ends.</summary>
     ForwardThenCut,
 }
 
-/// <summary>A frame on its way.</summary>
+/// <summary>A frame that is passing through the proxy.</summary>
 /// <param name="Connection">Number of the connection, from 1.</param>
 /// <param name="Direction">Its direction.</param>
 /// <param name="Number">Number of the frame in its connection and direction, from 1; the handshake is 1.</param>
-/// <param name="Body">The frame without its length word. Valid during the call only.</param>
+/// <param name="Body">The frame without its length prefix. Valid only during the call.</param>
 public readonly record struct ProxiedFrame(int Connection, FrameDirection Direction, int Number, ReadOnlyMemory<byte> Body);
 
 /// <summary>
-/// A TCP proxy on a loopback port that can do to a client's connections what networks do. A black hole keeps the bytes and the
-/// end of the connection back until it is healed, as lost packets that are sent again would look.
+/// A TCP proxy on a loopback port that injects network faults. A black hole withholds data and the end of the stream until it is healed,
+/// which looks like packet loss followed by retransmission.
 /// </summary>
 public sealed class FaultProxy : IAsyncDisposable
 {
@@ -71,13 +71,13 @@ public sealed class FaultProxy : IAsyncDisposable
     /// <summary>Connections open now.</summary>
     public int OpenConnections => _links.Count;
 
-    /// <summary>Decides over each frame, on the thread that carries it. Null forwards all.</summary>
+    /// <summary>Decides what happens to each frame, on the thread that forwards it. Null forwards every frame.</summary>
     public Func<ProxiedFrame, FrameVerdict>? Filter { get; set; }
 
-    /// <summary>Time that each piece of data towards the server waits.</summary>
+    /// <summary>The delay of each chunk of data sent to the server.</summary>
     public TimeSpan DelayToServer { get; set; }
 
-    /// <summary>Time that each piece of data towards the client waits.</summary>
+    /// <summary>The delay of each chunk of data sent to the client.</summary>
     public TimeSpan DelayToClient { get; set; }
 
     /// <summary>Whether new connections are reset at once.</summary>
@@ -89,9 +89,7 @@ public sealed class FaultProxy : IAsyncDisposable
 
     internal CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>Starts a proxy.</summary>
-    /// <param name="connectionString">Host and port of the server.</param>
-    /// <returns>The listening proxy.</returns>
+    /// <summary>Starts a proxy for the server at the given host and port.</summary>
     public static FaultProxy Start(string connectionString) => new(IPEndPoint.Parse(connectionString));
 
     /// <summary>Resets all open connections.</summary>
@@ -101,18 +99,17 @@ public sealed class FaultProxy : IAsyncDisposable
             link.Cut();
     }
 
-    /// <summary>From now on nothing passes, neither data nor the end of a connection.</summary>
+    /// <summary>Withholds all data and the end of every connection until <see cref="Heal"/> is called.</summary>
     public void BlackHole()
     {
         ToServerGate.Close();
         ToClientGate.Close();
     }
 
-    /// <summary>From now on nothing passes in one direction.</summary>
-    /// <param name="direction">The direction.</param>
+    /// <summary>Withholds all data and the end of every connection in one direction.</summary>
     public void BlackHole(FrameDirection direction) => (direction == FrameDirection.ToServer ? ToServerGate : ToClientGate).Close();
 
-    /// <summary>Ends a black hole; what was kept back travels on.</summary>
+    /// <summary>Ends a black hole and forwards everything that it withheld.</summary>
     public void Heal()
     {
         ToServerGate.Open();
@@ -123,7 +120,7 @@ public sealed class FaultProxy : IAsyncDisposable
     /// <param name="direction">The direction counted.</param>
     /// <param name="count">1 for the next frame.</param>
     /// <param name="verdict">What happens to it.</param>
-    /// <returns>A task that completes when the frame has met its verdict.</returns>
+    /// <returns>A task that completes when the verdict has been chosen for that frame.</returns>
     public Task OnFrame(FrameDirection direction, int count, FrameVerdict verdict)
     {
         int left = count;
@@ -177,7 +174,7 @@ public sealed class FaultProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Holds back whoever passes while it is closed.</summary>
+    /// <summary>Blocks callers while it is closed.</summary>
     internal sealed class Gate
     {
         private volatile TaskCompletionSource? _closed;

@@ -3,23 +3,14 @@ using System.Text;
 
 namespace Coordination.Testing;
 
-/// <summary>Asks a server's client port in plain text.</summary>
+/// <summary>Sends four-letter commands to a server's client port.</summary>
 public static class FourLetterWord
 {
-    /// <summary>Sends a word to a port of 127.0.0.1 and reads until the server closes.</summary>
-    /// <param name="port">The client port.</param>
-    /// <param name="word">Four letters.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The answer.</returns>
+    /// <summary>Sends a command to a port of 127.0.0.1, and returns everything received until the server closes the connection.</summary>
     public static Task<string> AskAsync(int port, string word, CancellationToken cancellationToken = default) =>
         AskAsync("127.0.0.1", port, word, cancellationToken);
 
-    /// <summary>Sends a word to a port and reads until the server closes.</summary>
-    /// <param name="host">Where the server is.</param>
-    /// <param name="port">The client port.</param>
-    /// <param name="word">Four letters.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The answer.</returns>
+    /// <summary>Sends a command, and returns everything received until the server closes the connection.</summary>
     public static async Task<string> AskAsync(string host, int port, string word, CancellationToken cancellationToken = default)
     {
         using var client = new TcpClient();

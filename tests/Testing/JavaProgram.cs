@@ -4,17 +4,16 @@ using System.Diagnostics;
 namespace Coordination.Testing;
 
 /// <summary>
-/// A small Java program of the tests, compiled once for each test run: Java can start a source file too, but compiles it anew each time, which
-/// takes longer than everything else such a program does.
+/// A small Java test program, compiled once per test run. Running the source file directly would recompile it each time, which takes longer
+/// than the program itself.
 /// </summary>
 public static class JavaProgram
 {
     private static readonly ConcurrentDictionary<string, Lazy<string>> Compiled = new(StringComparer.Ordinal);
 
-    /// <summary>The arguments that start a program, behind those for Java itself and before the program's own.</summary>
-    /// <param name="name">The file below <c>java/</c> beside the tests, which is also the name of its class, without the ending.</param>
-    /// <param name="classPath">What it needs.</param>
-    /// <returns>Class path and class.</returns>
+    /// <summary>Returns the class path and class arguments, which go between the JVM options and the program's own arguments.</summary>
+    /// <param name="name">The class name, which is also the name of its source file in <c>java/</c>.</param>
+    /// <param name="classPath">The class path of its dependencies.</param>
     /// <exception cref="InvalidOperationException">It does not compile.</exception>
     public static string[] Arguments(string name, string classPath)
     {

@@ -46,11 +46,11 @@ public sealed class KerberosRealm : IAsyncDisposable
         }
     }
 
-    /// <summary>Adds a principal and writes its keys to a new key table.</summary>
+    /// <summary>Adds a principal and writes its keys to a new keytab.</summary>
     /// <param name="principal">The name without the realm, such as <c>alice</c> or <c>zookeeper/localhost</c>.</param>
-    /// <param name="password">A password that works besides the key table, or null for a random key.</param>
+    /// <param name="password">A password that works in addition to the keytab, or null for a random key.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The path of the key table.</returns>
+    /// <returns>The path of the keytab.</returns>
     public async Task<string> AddAsync(string principal, string? password = null, CancellationToken cancellationToken = default)
     {
         string keyTable = _home.Combine($"{Path.GetRandomFileName()}.keytab");
@@ -60,14 +60,14 @@ public sealed class KerberosRealm : IAsyncDisposable
         return keyTable;
     }
 
-    /// <summary>Gives a principal a new random key, so that its key table no longer works.</summary>
+    /// <summary>Gives a principal a new random key, so that its keytab no longer works.</summary>
     /// <param name="principal">The name without the realm.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>A task that completes when the key has changed.</returns>
     public Task ChangeKeyAsync(string principal, CancellationToken cancellationToken = default) =>
         RunAsync(Peers.KerberosAdminTool, ["cpw", "-randkey", principal], cancellationToken);
 
-    /// <summary>Formats a JAAS section that logs a principal in with its key table.</summary>
+    /// <summary>Formats a JAAS section that logs a principal in with its keytab.</summary>
     /// <param name="section">The section name, such as <c>Server</c> or <c>Client</c>.</param>
     /// <param name="principal">The name without the realm.</param>
     /// <param name="keyTable">The result of <see cref="AddAsync"/>.</param>

@@ -2,15 +2,11 @@ using Coordination.Server;
 
 namespace Coordination.Testing;
 
-/// <summary>Transfers of leadership where what follows matters, and not how often it took.</summary>
+/// <summary>Transfers leadership with retries, for tests that depend only on the result.</summary>
 public static class LeadershipTransfer
 {
-    /// <summary>Has a member lead. A single slow sync is reason enough to refuse that; then it is asked for again.</summary>
-    /// <param name="ensemble">The ensemble.</param>
-    /// <param name="successor">Who is to lead.</param>
-    /// <param name="patience">After this the wait fails.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="TimeoutException">It never came to that.</exception>
+    /// <summary>Makes a member the leader. It retries, because one slow fsync can make the ensemble reject a transfer.</summary>
+    /// <exception cref="TimeoutException">The member did not become the leader within <paramref name="patience"/>.</exception>
     public static async Task GiveLeadershipAsync(
         this EmbeddedEnsemble ensemble, long successor, TimeSpan patience, CancellationToken cancellationToken)
     {

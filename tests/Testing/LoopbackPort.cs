@@ -4,13 +4,13 @@ using System.Net.Sockets;
 namespace Coordination.Testing;
 
 /// <summary>
-/// Finds ports for programs that cannot bind port 0 themselves. They lie below those that the system gives to connections, each process of
-/// tests takes them from a block of its own, and none is given twice before all others of the block were. A program that has nothing to do
-/// with the tests may still take one between its choice and its use, so whoever starts a server on one should be ready to choose again.
+/// Finds ports for programs that cannot bind port 0. The ports are below the ephemeral range. Each test process uses its own block, and
+/// cycles through the whole block before it reuses a port. An unrelated program can still take a port before it is used, so be prepared to
+/// retry with another one.
 /// </summary>
 public static class LoopbackPort
 {
-    /// <summary>Attempts after which a start on a fresh port gives up.</summary>
+    /// <summary>The maximum number of ports to try when starting a server.</summary>
     public const int Attempts = 5;
 
     private const int First = 10_000;
@@ -19,12 +19,11 @@ public static class LoopbackPort
 
     private static readonly Lock Gate = new();
 
-    // The socket is held for as long as the process lives, and given back by the system however it ends.
+    // The process holds the socket for its lifetime. The system releases it however the process exits.
     private static readonly (int Start, Socket? Claim) Block = ClaimBlock();
     private static int _next;
 
-    /// <summary>A port of 127.0.0.1 that was free a moment ago and stays so, also while a server of the test that has it is down.</summary>
-    /// <returns>The port.</returns>
+    /// <summary>Returns a free port of 127.0.0.1. Other tests do not take it, even while the server that uses it is down.</summary>
     public static int Free()
     {
         lock (Gate)
@@ -41,9 +40,7 @@ public static class LoopbackPort
         throw new InvalidOperationException($"None of the ports {Block.Start} to {Block.Start + BlockSize - 1} is free.");
     }
 
-    /// <summary>Several of them.</summary>
-    /// <param name="count">How many.</param>
-    /// <returns>The ports, each once.</returns>
+    /// <summary>Returns several distinct free ports.</summary>
     public static int[] Free(int count) => [.. Enumerable.Range(0, count).Select(static _ => Free())];
 
     /// <summary>Skips the running test on a machine without the IPv6 loopback address, as in some containers.</summary>
@@ -60,7 +57,10 @@ public static class LoopbackPort
         }
     }
 
-    /// <summary>Names without a file are the system's smallest lock between processes. If all blocks are taken, two processes share one.</summary>
+    /// <summary>
+    /// Claims a block by binding an abstract Unix socket, which acts as a lock between processes. If all blocks are taken, two processes
+    /// share one.
+    /// </summary>
     private static (int Start, Socket? Claim) ClaimBlock()
     {
         int first = Random.Shared.Next(Blocks);

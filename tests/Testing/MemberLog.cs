@@ -28,8 +28,7 @@ public sealed class MemberLog : ILoggerFactory
     {
     }
 
-    /// <summary>Adds a line of the test's own.</summary>
-    /// <param name="line">The line.</param>
+    /// <summary>Adds a line from the test itself.</summary>
     public void Note(string line) => CreateLogger("test").LogInformation("{Line}", line);
 
     /// <inheritdoc/>

@@ -10,7 +10,7 @@ internal sealed class OutputTail(int capacity)
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _complete;
 
-    /// <summary>Adds text; drops the oldest above the bound.</summary>
+    /// <summary>Appends text, and drops the oldest text beyond the capacity.</summary>
     public void Append(ReadOnlySpan<char> text)
     {
         lock (_gate)
@@ -22,7 +22,7 @@ internal sealed class OutputTail(int capacity)
         }
     }
 
-    /// <summary>No more text will come.</summary>
+    /// <summary>Marks the end of the output.</summary>
     public void Complete()
     {
         lock (_gate)

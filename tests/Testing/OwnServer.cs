@@ -1,6 +1,6 @@
 namespace Coordination.Testing;
 
-/// <summary>Our own server as a user starts it: a process with a <c>zoo.cfg</c>.</summary>
+/// <summary>A Coordination server as a user starts it: a process with a <c>zoo.cfg</c>.</summary>
 public sealed class OwnServer : ServerProcess
 {
     private const int AddressRefused = 5;
@@ -11,9 +11,6 @@ public sealed class OwnServer : ServerProcess
     }
 
     /// <summary>Starts a server and waits until it serves.</summary>
-    /// <param name="options">Settings.</param>
-    /// <param name="cancellationToken">Ends the wait and the server.</param>
-    /// <returns>The serving server.</returns>
     public static Task<OwnServer> StartAsync(ServerProcessOptions? options = null, CancellationToken cancellationToken = default) =>
         StartAsync(new OwnServer(options ?? new ServerProcessOptions()), cancellationToken);
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Coordination.Testing;
 
-/// <summary>A foreign program that a proof needs.</summary>
+/// <summary>An external program that a test needs.</summary>
 public enum Peer
 {
     /// <summary>Apache ZooKeeper 3.8's server and Java client, with a Java runtime.</summary>
@@ -26,7 +26,7 @@ public enum Peer
     /// <summary>Debian's Chromium.</summary>
     Chromium,
 
-    /// <summary>Network namespaces: iproute2, and the right to make them.</summary>
+    /// <summary>Network namespaces, which require iproute2 and root.</summary>
     Namespaces,
 
     /// <summary>Debian's 64-bit Wine, which runs the Windows .NET runtime.</summary>
@@ -42,7 +42,7 @@ public enum Peer
     Redis,
 }
 
-/// <summary>Finds the foreign programs; <c>eng/install-peers.sh</c> installs them all.</summary>
+/// <summary>Locates the external programs. <c>eng/install-peers.sh</c> installs them all.</summary>
 public static class Peers
 {
     /// <summary>When this variable is 1, a test whose peer is absent fails instead of being skipped.</summary>
@@ -63,7 +63,7 @@ public static class Peers
     /// <summary>The Java runtime.</summary>
     public static string Java => "/usr/bin/java";
 
-    /// <summary>Debian's Python; another one on the path has no kazoo.</summary>
+    /// <summary>Debian's Python. Another Python on the path may lack kazoo.</summary>
     public static string Python => "/usr/bin/python3";
 
     /// <summary>Apache's shell.</summary>
@@ -102,14 +102,14 @@ public static class Peers
     /// <summary>The tool that edits a KDC's database.</summary>
     public static string KerberosAdminTool => "/usr/sbin/kadmin.local";
 
-    /// <summary>Apache's server and client with a logger; the jar's manifest names the rest.</summary>
+    /// <summary>The class path of Apache's server and client, with a logger. The jar's manifest lists the other dependencies.</summary>
     public static string ZooKeeperClassPath => $"{Jars}/zookeeper.jar:{Jars}/slf4j-simple.jar";
 
-    /// <summary>What Apache's server needs beyond its manifest to speak TLS.</summary>
+    /// <summary>The additional class path that Apache's server needs for TLS.</summary>
     public static string NettyClassPath => string.Join(
         ':', ((string[])["buffer", "codec", "common", "handler", "resolver", "transport"]).Select(static name => $"{Jars}/netty-{name}.jar"));
 
-    /// <summary>Curator's recipes and discovery with everything they need, and the lock that ZooKeeper itself brings.</summary>
+    /// <summary>The class path of Curator's recipes and discovery, their dependencies, and ZooKeeper's own lock recipe.</summary>
     public static string CuratorClassPath => string.Join(
         ':',
         ZooKeeperClassPath,
@@ -124,12 +124,9 @@ public static class Peers
         $"{Jars}/guava.jar");
 
     /// <summary>Whether a peer is installed.</summary>
-    /// <param name="peer">The peer.</param>
-    /// <returns>True if tests can use it.</returns>
     public static bool Has(Peer peer) => Absences.GetOrAdd(peer, FindAbsence) is null;
 
     /// <summary>Skips the running test if a peer is absent; fails it if <see cref="RequiredVariable"/> is 1.</summary>
-    /// <param name="peers">What the test needs.</param>
     /// <exception cref="PeerAbsentException">A peer is absent.</exception>
     public static void Require(params Peer[] peers)
     {
@@ -168,6 +165,6 @@ public static class Peers
         Directory.Exists("/usr/lib/python3/dist-packages/kazoo");
 }
 
-/// <summary>A test cannot run because a foreign program is absent.</summary>
-/// <param name="message">What is absent; with xunit's token in front the test counts as skipped.</param>
+/// <summary>A test cannot run because an external program is not installed.</summary>
+/// <param name="message">Names the missing program. If it starts with xunit's skip token, the test is skipped.</param>
 public sealed class PeerAbsentException(string message) : Exception(message);

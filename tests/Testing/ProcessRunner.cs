@@ -2,24 +2,24 @@ using System.Diagnostics;
 
 namespace Coordination.Testing;
 
-/// <summary>What a program did.</summary>
-/// <param name="ExitCode">Its exit code; -1 if it was killed because its time was over.</param>
+/// <summary>The result of running a program.</summary>
+/// <param name="ExitCode">The exit code, or -1 if the program timed out and was killed.</param>
 /// <param name="Output">Standard output, bounded.</param>
 /// <param name="Error">Standard error, bounded.</param>
-/// <param name="TimedOut">Whether it was killed because its time was over.</param>
+/// <param name="TimedOut">Whether the program timed out and was killed.</param>
 public sealed record ProcessResult(int ExitCode, string Output, string Error, bool TimedOut)
 {
     /// <summary>Both outputs, for a failure message.</summary>
     public string Everything => $"exit code {ExitCode}{(TimedOut ? " (timed out)" : "")}\n--- output\n{Output}\n--- error\n{Error}";
 }
 
-/// <summary>How a program is to be run.</summary>
+/// <summary>The options for running a program.</summary>
 public sealed record ProcessOptions
 {
     /// <summary>Text for standard input, which is then closed. Null leaves it closed from the start.</summary>
     public string? Input { get; init; }
 
-    /// <summary>After this the program and its children are killed.</summary>
+    /// <summary>The time after which the program and its children are killed.</summary>
     public TimeSpan Timeout { get; init; } = Hang.Limit;
 
     /// <summary>Variables to set on top of the inherited ones; null removes one.</summary>
@@ -28,19 +28,14 @@ public sealed record ProcessOptions
     /// <summary>Where the program runs.</summary>
     public string? WorkingDirectory { get; init; }
 
-    /// <summary>Characters kept of each output; the middle is dropped.</summary>
+    /// <summary>The maximum number of characters kept of each output. The oldest text is dropped.</summary>
     public int MaxOutput { get; init; } = 256 * 1024;
 }
 
-/// <summary>Runs programs to their end.</summary>
+/// <summary>Runs programs to completion.</summary>
 public static class ProcessRunner
 {
-    /// <summary>Runs a program and waits for its end.</summary>
-    /// <param name="file">The program.</param>
-    /// <param name="arguments">Its arguments, unquoted.</param>
-    /// <param name="options">Input, time limit, environment.</param>
-    /// <param name="cancellationToken">Kills the program.</param>
-    /// <returns>What it did.</returns>
+    /// <summary>Runs a program and waits until it exits. Cancellation kills it.</summary>
     public static async Task<ProcessResult> RunAsync(
         string file,
         IEnumerable<string> arguments,
@@ -69,13 +64,8 @@ public static class ProcessRunner
         return new ProcessResult(timedOut ? -1 : process.ExitCode, process.Output, process.Error, timedOut);
     }
 
-    /// <summary>Runs a program and demands exit code 0.</summary>
-    /// <param name="file">The program.</param>
-    /// <param name="arguments">Its arguments, unquoted.</param>
-    /// <param name="options">Input, time limit, environment.</param>
-    /// <param name="cancellationToken">Kills the program.</param>
-    /// <returns>Standard output.</returns>
-    /// <exception cref="InvalidOperationException">It failed or took too long; the message holds its outputs.</exception>
+    /// <summary>Runs a program, requires exit code 0, and returns its standard output.</summary>
+    /// <exception cref="InvalidOperationException">The program failed or timed out. The message contains its output.</exception>
     public static async Task<string> CheckAsync(
         string file,
         IEnumerable<string> arguments,

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Coordination.Testing;
 
-/// <summary>What runs a member of an ensemble.</summary>
+/// <summary>The server implementation that runs an ensemble member.</summary>
 public enum MemberKind
 {
-    /// <summary>Our server.</summary>
+    /// <summary>The current Coordination server.</summary>
     Own,
 
     /// <summary>Apache ZooKeeper's.</summary>
@@ -24,33 +24,33 @@ public sealed record ProgramEnsembleOptions
     /// </summary>
     public bool Steady { get; init; } = true;
 
-    /// <summary>What runs each member; the first has number 1.</summary>
+    /// <summary>The implementation of each member. Server IDs start at 1.</summary>
     public IReadOnlyList<MemberKind> Kinds { get; init; } = [MemberKind.Own, MemberKind.Own, MemberKind.Own];
 
-    /// <summary>Numbers of members that only observe.</summary>
+    /// <summary>The server IDs of the observers.</summary>
     public IReadOnlySet<long> Observers { get; init; } = new HashSet<long>();
 
     /// <summary>
-    /// Whether followers serve the observers (<c>observerMasterPort</c>). The port is the same at all members, so that each gets an address of its
-    /// own on loopback.
+    /// Whether followers serve the observers (<c>observerMasterPort</c>). All members use the same port for that, so each gets its own
+    /// loopback address.
     /// </summary>
     public bool ObserverMasters { get; init; }
 
     /// <summary>Whether each member has a <c>dataLogDir</c> of its own.</summary>
     public bool SeparateLogDirectory { get; init; }
 
-    /// <summary>Where the members run; null: all of them on loopback.</summary>
+    /// <summary>The network that the members run in, or null for loopback.</summary>
     public DividedNetwork? Network { get; init; }
 
     /// <summary>Milliseconds per tick.</summary>
     public int TickTime { get; init; } = 500;
 
-    /// <summary>Lines for <c>zoo.cfg</c> on top of the usual ones, by key.</summary>
+    /// <summary>Settings for <c>zoo.cfg</c> that add to or override the defaults.</summary>
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// A <c>zoo.cfg</c> that somebody else wrote, of which each member changes no more than it has to: <c>dataDir</c>, <c>clientPort</c> and the
-    /// members are its own. <c>myid</c> is then a link, as in Debian's package. Null: the settings of these tests.
+    /// An existing <c>zoo.cfg</c> to start from, or null for the tests' own settings. Each member replaces only its directories, its client
+    /// address and the member list. <c>myid</c> is then a symbolic link, as in Debian's package.
     /// </summary>
     public string? Template { get; init; }
 
@@ -63,8 +63,8 @@ public sealed record ProgramEnsembleOptions
 }
 
 /// <summary>
-/// Servers as users run them, each in a process of its own with its <c>zoo.cfg</c> and <c>myid</c>, that form one ensemble on loopback. All
-/// four-letter words answer.
+/// An ensemble of server processes as users run them, each with its own <c>zoo.cfg</c> and <c>myid</c>. All four-letter commands are
+/// enabled.
 /// </summary>
 public sealed class ProgramEnsemble : IAsyncDisposable
 {
@@ -93,21 +93,18 @@ public sealed class ProgramEnsemble : IAsyncDisposable
     /// <summary>All members, running or not.</summary>
     public IReadOnlyList<ProgramMember> Members => _members;
 
-    /// <summary>The lines <c>server.N=…</c>.</summary>
+    /// <summary>The <c>server.N=…</c> lines.</summary>
     public IReadOnlyList<string> Lines { get; }
 
-    /// <summary>All client addresses, for clients.</summary>
+    /// <summary>The connection string with all members' client addresses.</summary>
     public string ConnectionString => string.Join(',', _members.Select(static member => member.ConnectionString));
 
     /// <summary>Creates the directories of the members and starts none of them.</summary>
-    /// <param name="options">The settings.</param>
-    /// <returns>The stopped ensemble.</returns>
     public static ProgramEnsemble Create(ProgramEnsembleOptions options) => new(options);
 
-    /// <summary>Starts all members and waits until one leads and the others follow or observe.</summary>
-    /// <param name="options">Null for three of ours.</param>
-    /// <param name="cancellationToken">Ends the wait and the servers.</param>
-    /// <returns>The running ensemble.</returns>
+    /// <summary>
+    /// Starts all members, by default three Coordination servers, and waits until one leads and the others follow or observe.
+    /// </summary>
     public static async Task<ProgramEnsemble> StartAsync(ProgramEnsembleOptions? options = null, CancellationToken cancellationToken = default)
     {
         for (int attempt = 1; ; attempt++)
@@ -131,7 +128,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts all members that do not run, in any order.</summary>
+    /// <summary>Starts all stopped members in random order.</summary>
     public void StartAll()
     {
         ProgramMember[] down = [.. _members.Where(static member => !member.IsRunning)];
@@ -139,15 +136,12 @@ public sealed class ProgramEnsemble : IAsyncDisposable
         Array.ForEach(down, static member => member.Start());
     }
 
-    /// <summary>Waits until exactly one of the members that run leads, and all others that run and are not paused follow or observe.</summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The leader.</returns>
+    /// <summary>
+    /// Waits until exactly one running member leads and all other running, unpaused members follow or observe. Returns the leader.
+    /// </summary>
     public Task<ProgramMember> ServesAsync(CancellationToken cancellationToken = default) => ServesAsync(_members, cancellationToken);
 
-    /// <summary>Waits in the same way for some of the members, whatever the others do.</summary>
-    /// <param name="members">The members that must serve.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The leader.</returns>
+    /// <summary>Waits until the given members serve, regardless of the others. Returns the leader.</summary>
     public async Task<ProgramMember> ServesAsync(IReadOnlyList<ProgramMember> members, CancellationToken cancellationToken = default)
     {
         ProgramMember? leader = null;
@@ -157,7 +151,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
                 ProgramMember[] running = [.. members.Where(static member => member.IsRunning && !member.IsPaused)];
                 string?[] modes = await Task.WhenAll(running.Select(member => member.ModeAsync(cancellationToken)));
 
-                // One whom the others have removed or given up may call itself the leader for a moment longer.
+                // A removed or deposed leader may briefly still report itself as the leader.
                 int index = Array.IndexOf(modes, "leader");
                 leader = index >= 0 && Array.LastIndexOf(modes, "leader") == index ? running[index] : null;
                 return leader is not null && Array.TrueForAll(modes, static mode => mode is "leader" or "follower" or "observer");
@@ -168,8 +162,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>What all members have said, for messages about failures.</summary>
-    /// <returns>Their numbers and outputs.</returns>
+    /// <summary>Returns the output of all members, for failure messages.</summary>
     public override string ToString() => string.Join('\n', _members);
 
     /// <inheritdoc/>
@@ -180,6 +173,6 @@ public sealed class ProgramEnsemble : IAsyncDisposable
     }
 }
 
-/// <summary>A server found one of its ports in use; another attempt takes others.</summary>
-/// <param name="message">What it said.</param>
+/// <summary>A server found one of its ports in use. The caller can retry with other ports.</summary>
+/// <param name="message">The server's output.</param>
 public sealed class PortTakenException(string message) : Exception(message);

@@ -35,16 +35,16 @@ public sealed class ProgramMember
             File.CreateSymbolicLink(Path.Combine(DataDirectory, "myid"), myId);
     }
 
-    /// <summary>Its number.</summary>
+    /// <summary>The server ID.</summary>
     public long Id { get; }
 
-    /// <summary>What runs it; may be changed while it does not run.</summary>
+    /// <summary>The server implementation. It can be changed while the member is stopped.</summary>
     public MemberKind Kind { get; set; }
 
     /// <summary>Its client port.</summary>
     public int ClientPort { get; }
 
-    /// <summary>Where clients connect.</summary>
+    /// <summary>The endpoint that clients connect to.</summary>
     public IPEndPoint Endpoint => new(IPAddress.Parse(Host), ClientPort);
 
     /// <summary>Its address.</summary>
@@ -53,7 +53,7 @@ public sealed class ProgramMember
     /// <summary>Host and port for clients.</summary>
     public string ConnectionString => $"{Host}:{ClientPort}";
 
-    /// <summary>Where snapshots and logs are (below <c>version-2</c>), and <c>myid</c>.</summary>
+    /// <summary>The directory that contains <c>myid</c> and, under <c>version-2</c>, the snapshots and logs.</summary>
     public string DataDirectory => Path.Combine(_home, "data");
 
     /// <summary>Its <c>dataLogDir</c>, which is <see cref="DataDirectory"/> unless the options separate them.</summary>
@@ -65,17 +65,17 @@ public sealed class ProgramMember
     /// <summary>Whether it was started and neither stopped nor killed since.</summary>
     public bool IsRunning => _process is not null;
 
-    /// <summary>Whether it stands still.</summary>
+    /// <summary>Whether the process is paused.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Completes when it runs and does not stand still; another one after every end and pause.</summary>
+    /// <summary>Completes when the member is running and not paused. Each stop or pause replaces it with a new task.</summary>
     public Task GoesOn => Volatile.Read(ref _goesOn).Task;
 
     /// <summary>The running process.</summary>
     /// <exception cref="InvalidOperationException">The server does not run.</exception>
     public RunningProcess Process => _process ?? throw new InvalidOperationException($"Server {Id} does not run.");
 
-    /// <summary>Starts it, and does not wait for it to serve: that takes a quorum.</summary>
+    /// <summary>Starts the process. It does not wait until the member serves, because that requires a quorum.</summary>
     public void Start()
     {
         if (!File.Exists(ConfigurationFile))
@@ -88,16 +88,14 @@ public sealed class ProgramMember
         _goesOn.TrySetResult();
     }
 
-    /// <summary>Kills it at once (SIGKILL) and waits for its end.</summary>
-    /// <returns>A task that completes when the process is gone.</returns>
+    /// <summary>Kills the process (SIGKILL) and waits until it exits.</summary>
     public async Task KillAsync()
     {
         if (Take() is { } process)
             await process.DisposeAsync();
     }
 
-    /// <summary>Asks it to end (SIGTERM) and waits.</summary>
-    /// <returns>Whether it ended by itself within 20 s.</returns>
+    /// <summary>Stops the process gracefully (SIGTERM), and returns whether it exited within 20 s.</summary>
     public async Task<bool> StopAsync()
     {
         if (Take() is not { } process)
@@ -109,7 +107,7 @@ public sealed class ProgramMember
         return orderly;
     }
 
-    /// <summary>Lets it stand still (SIGSTOP).</summary>
+    /// <summary>Pauses the process (SIGSTOP).</summary>
     public void Pause()
     {
         IsPaused = true;
@@ -117,7 +115,7 @@ public sealed class ProgramMember
         Process.Signal(PosixSignalNumber.Stop);
     }
 
-    /// <summary>Lets it go on (SIGCONT).</summary>
+    /// <summary>Resumes the process (SIGCONT).</summary>
     public void Resume()
     {
         Process.Signal(PosixSignalNumber.Continue);
@@ -125,18 +123,13 @@ public sealed class ProgramMember
         _goesOn.TrySetResult();
     }
 
-    /// <summary>Sends a four-letter word.</summary>
-    /// <param name="word">For example <c>mntr</c>.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The answer.</returns>
+    /// <summary>Sends a four-letter command such as <c>mntr</c>, and returns the response.</summary>
     public Task<string> AskAsync(string word, CancellationToken cancellationToken = default) =>
         FourLetterWord.AskAsync(Host, ClientPort, word, cancellationToken);
 
-    /// <summary>What it is, by the word <c>srvr</c>: leader, follower or observer; null while it serves nobody.</summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The mode.</returns>
-    /// <exception cref="PortTakenException">It has ended because a port was in use.</exception>
-    /// <exception cref="InvalidOperationException">It has ended for another reason.</exception>
+    /// <summary>Returns the mode that <c>srvr</c> reports (leader, follower or observer), or null if the member is not serving.</summary>
+    /// <exception cref="PortTakenException">The process exited because a port was in use.</exception>
+    /// <exception cref="InvalidOperationException">The process exited for another reason.</exception>
     public async Task<string?> ModeAsync(CancellationToken cancellationToken = default)
     {
         const string Line = "Mode: ";
@@ -163,12 +156,11 @@ public sealed class ProgramMember
         }
     }
 
-    /// <summary>What it has said lately, for messages about failures.</summary>
-    /// <returns>Its number and its output.</returns>
+    /// <summary>Returns the server ID and the process output, for failure messages.</summary>
     public override string ToString() =>
         $"server.{Id} ({Kind})\n{string.Join("\n--\n", _earlier.TakeLast(2).Select(Tail))}\n--\n{Tail(_process is { } process ? Said(process) : null)}";
 
-    /// <summary>Writes <c>zoo.cfg</c> anew, as at the first start.</summary>
+    /// <summary>Rewrites <c>zoo.cfg</c> as it was at the first start.</summary>
     public void WriteConfiguration()
     {
         Dictionary<string, string> lines = new(StringComparer.Ordinal)
@@ -205,7 +197,7 @@ public sealed class ProgramMember
 
     private static string Tail(string? text) => text is null ? "" : string.Join('\n', text.Split('\n').TakeLast(40));
 
-    // Who waits already goes on waiting for the same signal.
+    // An incomplete signal is kept, so that its current waiters are not orphaned.
     private void StandsStill()
     {
         if (_goesOn.Task.IsCompleted)

@@ -3,8 +3,8 @@ using Xunit;
 namespace Coordination.Testing;
 
 /// <summary>
-/// The figures of a proof: into the test's output, and, if <see cref="Variable"/> names a file, as one line into that, where
-/// <c>eng/prove.sh</c> finds them.
+/// Writes a test's statistics to the test output and, if <see cref="Variable"/> names a file, appends them to that file for
+/// <c>eng/prove.sh</c>.
 /// </summary>
 public static class ProofReport
 {
@@ -13,8 +13,7 @@ public static class ProofReport
 
     private static readonly Lock Gate = new();
 
-    /// <summary>Reports figures.</summary>
-    /// <param name="text">One line.</param>
+    /// <summary>Reports one line of statistics.</summary>
     public static void Line(string text)
     {
         TestContext.Current.TestOutputHelper?.WriteLine(text);

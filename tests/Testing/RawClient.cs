@@ -8,8 +8,8 @@ using Coordination.Protocol;
 namespace Coordination.Testing;
 
 /// <summary>
-/// A client that speaks frames and records over a plain socket and hides nothing: no session keeping, no retries, no reordering.
-/// Every wait has a generous limit, so that a silent server fails a test instead of hanging it.
+/// A client that sends frames and records over a plain socket, without heartbeats, retries or reordering. Every wait has a long timeout, so
+/// that a silent server fails a test instead of hanging it.
 /// </summary>
 public sealed class RawClient : IDisposable
 {
@@ -20,12 +20,12 @@ public sealed class RawClient : IDisposable
 
     private SslStream? _tls;
 
-    /// <summary>The limit of a wait that begins now; one of a test that lasts for minutes is no longer than any other.</summary>
+    /// <summary>A token for a wait that starts now. Each wait gets the full timeout, however long the test has been running.</summary>
     private CancellationToken Limit
     {
         get
         {
-            // It may have run out while nobody waited.
+            // The timeout may have elapsed between two waits.
             if (_limit.IsCancellationRequested)
                 _limit = new CancellationTokenSource();
             _limit.CancelAfter(Hang.Limit);
@@ -38,14 +38,14 @@ public sealed class RawClient : IDisposable
     /// <summary>The session the last handshake opened.</summary>
     public ConnectResponse Session { get; private set; }
 
-    /// <summary>The number of the last request. A client that keeps its session over several connections goes on counting.</summary>
+    /// <summary>The xid of the last request. Set it to continue the numbering when a session moves to another connection.</summary>
     public int LastXid
     {
         get => _lastXid;
         set => _lastXid = value;
     }
 
-    /// <summary>This end of the connection.</summary>
+    /// <summary>The local endpoint of the connection.</summary>
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
     /// <summary>Connects the socket and sends nothing.</summary>
@@ -58,7 +58,7 @@ public sealed class RawClient : IDisposable
         return new RawClient(socket);
     }
 
-    /// <summary>Begins TLS, once connected; everything that follows goes through it.</summary>
+    /// <summary>Performs a TLS handshake on the open connection. All later traffic is encrypted.</summary>
     /// <exception cref="System.Security.Authentication.AuthenticationException">One side refused the other.</exception>
     public async Task BeginTlsAsync(SslClientAuthenticationOptions options)
     {
@@ -67,10 +67,10 @@ public sealed class RawClient : IDisposable
         _tls = tls;
     }
 
-    /// <summary>The certificate that the server has shown.</summary>
+    /// <summary>The certificate that the server presented.</summary>
     public X509Certificate2? ServerCertificate => _tls?.RemoteCertificate as X509Certificate2;
 
-    /// <summary>Connects and opens a session (or re-attaches one). Nothing keeps it alive while the test does something else.</summary>
+    /// <summary>Connects and opens or resumes a session. The client sends no heartbeats.</summary>
     public static async Task<RawClient> ConnectAsync(
         EndPoint server, int timeoutMilliseconds = 30_000, long sessionId = 0, byte[]? password = null, long lastZxidSeen = 0)
     {
@@ -87,7 +87,7 @@ public sealed class RawClient : IDisposable
         return Session = ReadRecord<ConnectResponse>(frame);
     }
 
-    /// <summary>Sends one request and waits for the next reply that is no event.</summary>
+    /// <summary>Sends one request and waits for its reply, skipping notifications.</summary>
     public async Task<RawReply> CallAsync<TRequest>(OpCode operation, TRequest request)
         where TRequest : IJuteRecord<TRequest>
     {
@@ -149,13 +149,13 @@ public sealed class RawClient : IDisposable
             bytes = bytes[await _socket.SendAsync(bytes, SocketFlags.None, Limit)..];
     }
 
-    /// <summary>Says that nothing more will be sent; answers still arrive.</summary>
+    /// <summary>Shuts down the sending side. Responses can still be received.</summary>
     public void HalfClose() => _socket.Shutdown(SocketShutdown.Send);
 
     /// <summary>The next reply or event, or null at the end of the connection.</summary>
     public async Task<RawReply?> ReadReplyAsync() => await ReadFrameAsync() is { } frame ? RawReply.Parse(frame) : null;
 
-    /// <summary>The next frame without its length word, or null at the end of the connection.</summary>
+    /// <summary>Reads the next frame without its length prefix, or returns null at the end of the connection.</summary>
     public async Task<byte[]?> ReadFrameAsync()
     {
         byte[] length = new byte[sizeof(int)];
@@ -166,11 +166,11 @@ public sealed class RawClient : IDisposable
         return await FillAsync(frame) ? frame : null;
     }
 
-    /// <summary>Some bytes as they come, as many as there are and fit; 0 at the end of the connection.</summary>
+    /// <summary>Receives the available bytes that fit, and returns their count, or 0 at the end of the connection.</summary>
     public ValueTask<int> ReceiveAsync(Memory<byte> target) =>
         _tls?.ReadAsync(target, Limit) ?? _socket.ReceiveAsync(target, SocketFlags.None, Limit);
 
-    /// <summary>Everything up to the end of the connection.</summary>
+    /// <summary>Reads until the connection is closed.</summary>
     public async Task<byte[]> ReadToEndAsync()
     {
         using MemoryStream all = new();
@@ -182,7 +182,7 @@ public sealed class RawClient : IDisposable
         }
         catch (Exception e) when (e is SocketException or IOException)
         {
-            // A reset ends a connection as well as an orderly close does.
+            // A reset ends the data just as a graceful close does.
         }
 
         return all.ToArray();

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Testing;
 
-/// <summary>A program that runs beside the test, addressed by its process id and gone when disposed.</summary>
+/// <summary>A child process that runs during a test and is killed on disposal.</summary>
 public sealed partial class RunningProcess : IAsyncDisposable
 {
     private readonly Process _process;
@@ -22,10 +22,10 @@ public sealed partial class RunningProcess : IAsyncDisposable
     /// <summary>The process id.</summary>
     public int Id => _process.Id;
 
-    /// <summary>Whether it has ended.</summary>
+    /// <summary>Whether the process has exited.</summary>
     public bool HasExited => _process.HasExited;
 
-    /// <summary>The exit code of an ended program; 128 and the signal's number if one killed it.</summary>
+    /// <summary>The exit code. If a signal killed the process, it is 128 plus the signal number.</summary>
     public int ExitCode => _process.ExitCode;
 
     /// <summary>Standard output so far, bounded.</summary>
@@ -35,10 +35,6 @@ public sealed partial class RunningProcess : IAsyncDisposable
     public string Error => _error.ToString();
 
     /// <summary>Starts a program; <see cref="ProcessOptions.Timeout"/> and <see cref="ProcessOptions.Input"/> do not apply.</summary>
-    /// <param name="file">The program.</param>
-    /// <param name="arguments">Its arguments, unquoted.</param>
-    /// <param name="options">Environment, working directory, bounds.</param>
-    /// <returns>The running program.</returns>
     public static RunningProcess Start(string file, IEnumerable<string> arguments, ProcessOptions? options = null)
     {
         options ??= new ProcessOptions();
@@ -47,12 +43,8 @@ public sealed partial class RunningProcess : IAsyncDisposable
         return new RunningProcess(process, options.MaxOutput);
     }
 
-    /// <summary>Waits until a line of standard output satisfies a condition; lines already there count.</summary>
-    /// <param name="condition">What the line must satisfy.</param>
-    /// <param name="timeout">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The first such line.</returns>
-    /// <exception cref="InvalidOperationException">The program ended, or the time is over, before such a line came.</exception>
+    /// <summary>Returns the first line of standard output that satisfies a condition, waiting for it if necessary.</summary>
+    /// <exception cref="InvalidOperationException">The process exited or the timeout elapsed before such a line appeared.</exception>
     public async Task<string> WaitForLineAsync(Func<string, bool> condition, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -68,11 +60,8 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a text stands in standard output or standard error; what is already there counts.</summary>
-    /// <param name="text">The text, inside one line.</param>
-    /// <param name="timeout">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="InvalidOperationException">The program ended, or the time is over, before it came.</exception>
+    /// <summary>Waits until a line of standard output or standard error contains a text. Earlier output counts too.</summary>
+    /// <exception cref="InvalidOperationException">The process exited or the timeout elapsed before the text appeared.</exception>
     public async Task WaitForTextAsync(string text, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -98,9 +87,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         bool HasText(string line) => line.Contains(text, StringComparison.Ordinal);
     }
 
-    /// <summary>Writes to standard input. A program that has closed it is left alone.</summary>
-    /// <param name="text">What to write.</param>
-    /// <returns>A task that completes when the pipe has taken it.</returns>
+    /// <summary>Writes to standard input, and ignores a closed pipe.</summary>
     public async Task WriteInputAsync(string text)
     {
         try
@@ -110,7 +97,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
         catch (IOException)
         {
-            // The program ended or does not read; its exit code and output tell more than a broken pipe.
+            // The process has exited or closed its input. Its exit code and output explain that better than a broken pipe.
         }
     }
 
@@ -127,14 +114,12 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the end of the program and of its output.</summary>
-    /// <param name="cancellationToken">Ends the wait, not the program.</param>
-    /// <returns>A task that completes at the end.</returns>
+    /// <summary>Waits until the process exits and its output has been read. Cancellation does not stop the process.</summary>
     public async Task WaitForExitAsync(CancellationToken cancellationToken = default)
     {
         await _process.WaitForExitAsync(cancellationToken);
 
-        // A grandchild may hold the pipes open; nobody waits for it.
+        // The wait is bounded, because a grandchild process may keep the pipes open.
         await Task.WhenAny(_pumps, Task.Delay(TimeSpan.FromSeconds(2), cancellationToken));
     }
 
@@ -145,9 +130,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
             _process.Kill(entireProcessTree: true);
     }
 
-    /// <summary>Asks the program to end (SIGTERM) and waits; after the timeout it is killed.</summary>
-    /// <param name="timeout">How long it may take.</param>
-    /// <returns>Whether it ended by itself.</returns>
+    /// <summary>Sends SIGTERM, and kills the process if it is still running after the timeout. Returns whether it exited in time.</summary>
     public async Task<bool> StopAsync(TimeSpan timeout)
     {
         Signal(PosixSignalNumber.Terminate);
@@ -165,8 +148,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a signal to the program alone.</summary>
-    /// <param name="signal">The signal.</param>
+    /// <summary>Sends a signal to the process, but not to its children.</summary>
     public void Signal(PosixSignalNumber signal)
     {
         if (!_process.HasExited)
@@ -182,8 +164,8 @@ public sealed partial class RunningProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// On a thread of its own: a pipe's asynchronous reads block one of the pool's on Unix, and on a busy machine the pool replaces it only after
-    /// seconds, in which nothing of the test moves.
+    /// Reads a pipe on a dedicated thread. On Unix, an asynchronous pipe read blocks a thread-pool thread, and a busy machine can take
+    /// seconds to add another, which stalls the test.
     /// </summary>
     private static Task PumpAsync(StreamReader reader, OutputTail tail) => Task.Factory.StartNew(
         () => Pump(reader, tail), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -198,7 +180,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException)
         {
-            // The pipe was closed under the reader: the same as its end.
+            // The pipe was closed during the read, which counts as the end of the output.
         }
         finally
         {

@@ -2,13 +2,13 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>How a server process is to be started.</summary>
+/// <summary>The options of a server process.</summary>
 public record ServerProcessOptions
 {
     /// <summary>Milliseconds per tick. Sessions last at least one tick, and Apache lets them expire on a grid of one tick.</summary>
     public int TickTime { get; init; } = 500;
 
-    /// <summary>Lines for <c>zoo.cfg</c> on top of the usual ones, by key.</summary>
+    /// <summary>Settings for <c>zoo.cfg</c> that add to or override the defaults.</summary>
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();
 
     /// <summary>System properties (<c>-Dname=value</c>), for example <c>zookeeper.extendedTypesEnabled</c>.</summary>
@@ -22,8 +22,8 @@ public record ServerProcessOptions
 }
 
 /// <summary>
-/// A standalone server in a process of its own on a free loopback port, Apache's or ours. All four-letter words answer, extended node
-/// types are on, sessions between 1 tick and 60 s are granted.
+/// A standalone Apache or Coordination server in its own process on a free loopback port. All four-letter commands and extended znode types
+/// are enabled, and session timeouts range from 1 tick to 60 s.
 /// </summary>
 public abstract class ServerProcess : IAsyncDisposable
 {
@@ -43,7 +43,7 @@ public abstract class ServerProcess : IAsyncDisposable
     /// <summary>Host and port for clients.</summary>
     public string ConnectionString => $"127.0.0.1:{Port}";
 
-    /// <summary>Where snapshots and logs are (below <c>version-2</c>).</summary>
+    /// <summary>The directory that contains the snapshots and logs, under <c>version-2</c>.</summary>
     public string DataDirectory { get; }
 
     /// <summary>The running process.</summary>
@@ -52,16 +52,14 @@ public abstract class ServerProcess : IAsyncDisposable
 
     private protected ServerProcessOptions Options { get; }
 
-    /// <summary>Kills the server at once (SIGKILL) and waits for its end.</summary>
-    /// <returns>A task that completes when the process is gone.</returns>
+    /// <summary>Kills the process (SIGKILL) and waits until it exits.</summary>
     public async Task KillAsync()
     {
         if (Interlocked.Exchange(ref _process, null) is { } process)
             await process.DisposeAsync();
     }
 
-    /// <summary>Asks the server to end (SIGTERM) and waits.</summary>
-    /// <returns>Whether it ended by itself within 10 s.</returns>
+    /// <summary>Stops the process gracefully (SIGTERM), and returns whether it exited within 10 s.</summary>
     public async Task<bool> StopAsync()
     {
         if (Interlocked.Exchange(ref _process, null) is not { } process)
@@ -72,9 +70,7 @@ public abstract class ServerProcess : IAsyncDisposable
         return orderly;
     }
 
-    /// <summary>Starts a stopped or killed server again, on its port and data directory.</summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>A task that completes when it serves.</returns>
+    /// <summary>Restarts the server with the same port and data directory, and waits until it serves.</summary>
     public async Task RestartAsync(CancellationToken cancellationToken = default)
     {
         await KillAsync();
@@ -83,10 +79,7 @@ public abstract class ServerProcess : IAsyncDisposable
             throw new InvalidOperationException($"The server did not start again:\n{_process.Output}\n{_process.Error}");
     }
 
-    /// <summary>Sends a four-letter word.</summary>
-    /// <param name="word">For example <c>mntr</c>.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The answer.</returns>
+    /// <summary>Sends a four-letter command such as <c>mntr</c>, and returns the response.</summary>
     public Task<string> AskAsync(string word, CancellationToken cancellationToken = default) =>
         FourLetterWord.AskAsync(Port, word, cancellationToken);
 
@@ -170,8 +163,8 @@ public abstract class ServerProcess : IAsyncDisposable
         {
             try
             {
-                // Another program on the same port would answer too, so the answer must name our data directory. Each attempt is bounded:
-                // a socket that connects to a free port of loopback can meet itself, and then nobody ever answers.
+                // Another server on the same port would also respond, so the response must name this data directory. Each attempt has a
+                // timeout, because a socket that connects to a free loopback port can connect to itself and never get a response.
                 using var attempt = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
                 attempt.CancelAfter(TimeSpan.FromSeconds(5));
                 if ((await FourLetterWord.AskAsync(Port, "conf", attempt.Token)).Contains(DataDirectory, StringComparison.Ordinal))

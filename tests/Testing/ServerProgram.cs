@@ -1,11 +1,11 @@
 namespace Coordination.Testing;
 
-/// <summary>Our server's program, as tests start it in a process of its own.</summary>
+/// <summary>The command that starts the Coordination server in its own process.</summary>
 public static class ServerProgram
 {
     /// <summary>
-    /// The program and its first arguments: what was built beside the tests, or the published program that the variable
-    /// <c>COORDINATION_SERVER_PROGRAM</c> names, so that the same tests show that native code behaves alike.
+    /// The program and its first arguments. By default it is the server built with the tests. <c>COORDINATION_SERVER_PROGRAM</c> names a
+    /// published program instead, so that the same tests can check the Native AOT build.
     /// </summary>
     public static IReadOnlyList<string> Command { get; } =
         Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") is { Length: > 0 } published

@@ -1,20 +1,20 @@
 namespace Coordination.Testing;
 
-/// <summary>Our server as the operating system sees it.</summary>
+/// <summary>Reads a Coordination server's resource usage from the operating system.</summary>
 public static class ServerVitals
 {
-    /// <summary>Starts one with the given tick; sessions of one tick to 60 s are granted, connections are not limited.</summary>
+    /// <summary>Starts a server with the given tick time, session timeouts from one tick to 60 s, and no connection limit.</summary>
     public static Task<OwnServer> StartAsync(int tickTime, CancellationToken cancellationToken) =>
         OwnServer.StartAsync(new ServerProcessOptions { TickTime = tickTime }, cancellationToken);
 
-    /// <summary>Memory in use, in bytes: pages that the process has in RAM.</summary>
+    /// <summary>The resident memory in bytes.</summary>
     public static long ResidentBytes(this OwnServer server) =>
         long.Parse(File.ReadAllText($"/proc/{server.Process.Id}/statm").Split(' ')[1]) * Environment.SystemPageSize;
 
-    /// <summary>Open descriptors.</summary>
+    /// <summary>The number of open file descriptors.</summary>
     public static int Descriptors(this OwnServer server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/fd").Count();
 
-    /// <summary>Threads.</summary>
+    /// <summary>The number of threads.</summary>
     public static int Threads(this OwnServer server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/task").Count();
 
     /// <summary>Processor time used so far.</summary>
@@ -25,11 +25,11 @@ public static class ServerVitals
         return TimeSpan.FromMilliseconds(10 * (long.Parse(fields[11]) + long.Parse(fields[12])));
     }
 
-    /// <summary>What the present process has said.</summary>
+    /// <summary>The output lines of the current process.</summary>
     public static string[] LogLines(this OwnServer server) =>
         $"{server.Process.Output}{server.Process.Error}".Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>What there is to say about it when a proof stands still.</summary>
+    /// <summary>Describes the server's state and recent log, for the failure message of a stalled test.</summary>
     public static string Describe(this OwnServer server)
     {
         try

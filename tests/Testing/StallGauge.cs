@@ -3,8 +3,7 @@ using System.Diagnostics;
 namespace Coordination.Testing;
 
 /// <summary>
-/// Measures how long this machine keeps a thread waiting that has next to nothing to do. A latency measured meanwhile is the server's
-/// fault only as far as it goes beyond that.
+/// Measures how long this machine delays an almost idle thread. Only latency beyond that delay can be attributed to the server.
 /// </summary>
 public sealed class StallGauge : IDisposable
 {
@@ -12,14 +11,14 @@ public sealed class StallGauge : IDisposable
     private volatile bool _isStopping;
     private long _longest;
 
-    /// <summary>Begins to measure.</summary>
+    /// <summary>Starts measuring.</summary>
     public StallGauge()
     {
         _thread = new Thread(Run) { IsBackground = true };
         _thread.Start();
     }
 
-    /// <summary>The longest wait beyond what was asked for, so far.</summary>
+    /// <summary>The longest scheduling delay so far.</summary>
     public TimeSpan Longest => TimeSpan.FromTicks(Interlocked.Read(ref _longest));
 
     /// <inheritdoc/>

@@ -4,19 +4,18 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Coordination.Testing;
 
-/// <summary>Issues certificates for a test. Keys are on the curve P-256: quick to make, and every client takes them.</summary>
+/// <summary>Issues certificates for a test. It uses P-256 keys, which are fast to generate and which every client accepts.</summary>
 public sealed class TestAuthority : IDisposable
 {
-    /// <summary>The use of a server's certificate.</summary>
+    /// <summary>The extended key usage of a server certificate.</summary>
     public const string ServerUse = "1.3.6.1.5.5.7.3.1";
 
-    /// <summary>The use of a client's certificate.</summary>
+    /// <summary>The extended key usage of a client certificate.</summary>
     public const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
     private readonly X509Certificate2 _issuer;
 
-    /// <summary>Creates the authority with its root.</summary>
-    /// <param name="subject">Of the root.</param>
+    /// <summary>Creates an authority with a self-signed root certificate.</summary>
     public TestAuthority(string subject = "CN=Test Root")
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -34,36 +33,34 @@ public sealed class TestAuthority : IDisposable
     /// <summary>The authority's own certificate, without its key.</summary>
     public X509Certificate2 Root { get; }
 
-    /// <summary>An authority that this one has certified.</summary>
-    /// <param name="subject">Its name.</param>
-    /// <returns>The intermediate authority; its <see cref="Root"/> is the intermediate certificate.</returns>
+    /// <summary>Creates an intermediate authority. Its <see cref="Root"/> is the intermediate certificate.</summary>
     public TestAuthority Certify(string subject)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = AuthorityRequest(new X500DistinguishedName(subject), key);
 
-        // Its issuer's own days: days counted from now would outlive an issuer that was made in the second before.
+        // Uses the issuer's validity period. A period counted from now could end after the issuer's.
         using X509Certificate2 certificate = request.Create(
             _issuer, new DateTimeOffset(_issuer.NotBefore), new DateTimeOffset(_issuer.NotAfter), RandomNumberGenerator.GetBytes(8));
         return new TestAuthority(certificate.CopyWithPrivateKey(key));
     }
 
-    /// <summary>Issues a certificate that is good for a server or client on this machine.</summary>
+    /// <summary>Issues a certificate that is valid for a server or client on this machine.</summary>
     /// <param name="subject">For example <c>CN=bob,O=Example</c>.</param>
     /// <param name="configure">Changes the request.</param>
     /// <param name="use">The extended key usage; null for none.</param>
-    /// <param name="from">First day, counted from now.</param>
-    /// <param name="until">Last day, counted from now.</param>
+    /// <param name="from">The start of the validity period, in days from now.</param>
+    /// <param name="until">The end of the validity period, in days from now.</param>
     /// <returns>The certificate with its key.</returns>
     public X509Certificate2 Issue(string subject, Action<CertificateRequest>? configure = null, string? use = null, int from = -1, int until = 10) =>
         Issue(new X500DistinguishedName(subject), configure, use, from, until);
 
-    /// <summary>As the other one, with a name that is already encoded.</summary>
+    /// <summary>Issues a certificate for an already encoded subject name.</summary>
     /// <param name="subject">The name.</param>
     /// <param name="configure">Changes the request.</param>
     /// <param name="use">The extended key usage; null for none.</param>
-    /// <param name="from">First day, counted from now.</param>
-    /// <param name="until">Last day, counted from now.</param>
+    /// <param name="from">The start of the validity period, in days from now.</param>
+    /// <param name="until">The end of the validity period, in days from now.</param>
     /// <returns>The certificate with its key.</returns>
     public X509Certificate2 Issue(X500DistinguishedName subject, Action<CertificateRequest>? configure = null, string? use = null, int from = -1, int until = 10)
     {
@@ -79,13 +76,12 @@ public sealed class TestAuthority : IDisposable
         using X509Certificate2 certificate = request.Create(
             _issuer, DateTimeOffset.UtcNow.AddDays(from), DateTimeOffset.UtcNow.AddDays(until), RandomNumberGenerator.GetBytes(8));
 
-        // Through PKCS12, because TLS on Windows takes no key that lives in memory only.
+        // Round-trips through PKCS #12, because TLS on Windows rejects ephemeral keys.
         using X509Certificate2 withKey = certificate.CopyWithPrivateKey(key);
         return X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
     }
 
-    /// <summary>The names of this machine as loopback knows it.</summary>
-    /// <param name="request">Gets them as its subject alternative names.</param>
+    /// <summary>Adds <c>localhost</c> and the loopback addresses as subject alternative names.</summary>
     public static void AddLocalNames(CertificateRequest request)
     {
         SubjectAlternativeNameBuilder names = new();
@@ -95,11 +91,11 @@ public sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(names.Build());
     }
 
-    /// <summary>Writes a certificate with its key, and others behind it, as PEM.</summary>
+    /// <summary>Writes a certificate, further certificates and the private key to a PEM file.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="certificate">With its key.</param>
-    /// <param name="password">Encrypts the key; null leaves it open.</param>
-    /// <param name="others">What follows.</param>
+    /// <param name="certificate">The certificate, with its private key.</param>
+    /// <param name="password">The password that encrypts the key, or null for an unencrypted key.</param>
+    /// <param name="others">The certificates that follow the first one.</param>
     public static void WritePem(string path, X509Certificate2 certificate, string? password = null, params X509Certificate2[] others)
     {
         using ECDsa key = certificate.GetECDsaPrivateKey()!;
