@@ -32,7 +32,7 @@ public sealed class ApacheTlsTests : TlsClientSetup
         {
             Enable(options, "client.pem");
 
-            // A JVM takes its time for the first handshake, and a third of this is what it gets.
+            // A JVM's first TLS handshake is slow, and a connection attempt gets only a third of the session timeout.
             options.SessionTimeout = TimeSpan.FromSeconds(60);
             options.ConnectTimeout = options.OperationTimeout = TimeSpan.FromSeconds(60);
         });

@@ -6,9 +6,11 @@ namespace Coordination.Client.Tests;
 [Collection(nameof(Exclusive))]
 public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheFixture>
 {
-    /// <summary>Without heartbeats it would be lost a second before its timeout. It is so long that a busy machine does not end it either.</summary>
+    /// <summary>
+    /// Without heartbeats, the session would be lost a second before its timeout. The timeout is long enough to survive a busy machine.
+    /// </summary>
     [Fact]
-    public async Task A_pool_blocked_for_longer_than_the_session_timeout_keeps_a_held_session()
+    public async Task A_held_session_survives_a_thread_pool_blocked_for_longer_than_its_timeout()
     {
         await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(4));
         using IDisposable hold = client.HoldSession();
@@ -42,7 +44,7 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
         Assert.True(await result.Task);
     }
 
-    // What a caller on a blocked context can do: block on the client's own tasks.
+    // Starts calls from the blocked context. The caller then blocks until they complete.
     private static Task<bool> UseAsync(CoordinationClient client)
     {
         Protocol.ZnodePath path = "/" + Guid.NewGuid().ToString("N") + "/x";

@@ -41,7 +41,7 @@ public sealed class ApacheFixture : IAsyncLifetime
 }
 
 /// <summary>
-/// A chroot of Apache's server. Clients come through a proxy, so that a <see cref="SessionEnder"/> learns their passwords.
+/// A chroot on Apache's server. Clients connect through a proxy, so that a <see cref="SessionEnder"/> can read their passwords.
 /// </summary>
 internal sealed class ApacheWorld(ApacheFixture fixture) : RecipeWorld
 {

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What keeps two holders apart may not wait for a thread of the pool.</summary>
+/// <summary>Mutual exclusion must not depend on an available thread-pool thread.</summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
 public sealed class BlockedPoolTests
@@ -20,7 +20,7 @@ public sealed class BlockedPoolTests
     private const int Blockers = 256;
 
     [Fact]
-    public async Task A_hold_is_lost_on_time_though_the_pool_stands_still()
+    public async Task Lost_tokens_fire_on_time_while_the_thread_pool_is_blocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var proxy = FaultProxy.Start(server.ConnectionString);
@@ -53,7 +53,7 @@ public sealed class BlockedPoolTests
     }
 
     [Fact]
-    public async Task Data_protection_keys_are_read_and_written_though_all_of_the_pool_waits_for_them()
+    public async Task Data_protection_keys_are_read_and_written_while_the_thread_pool_is_blocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         var services = new ServiceCollection();

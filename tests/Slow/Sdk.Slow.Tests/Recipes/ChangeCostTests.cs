@@ -21,7 +21,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
     [InlineData("cache")]
     [InlineData("picker")]
     [InlineData("partitioner")]
-    public async Task Tenfold_size_costs_twelve_times_for_a_full_change_and_twice_for_a_single_one(string reader)
+    public async Task At_ten_times_the_size_a_full_change_costs_at_most_12_times_and_a_single_one_twice(string reader)
     {
         (long Single, long Full) small = await MeasureAsync(reader, 100);
         (long Single, long Full) large = await MeasureAsync(reader, 1000);

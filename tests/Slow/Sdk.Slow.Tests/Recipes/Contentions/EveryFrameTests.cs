@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// The same as <see cref="EveryStepTests"/> with the real client and server: at the n-th frame of a recipe's protocol the session is
-/// killed, or the connection cut. Nobody is stuck, and no znode stays.
+/// Like <see cref="EveryStepTests"/>, with the real client and server. At the n-th frame of an acquisition, the session is expired or the
+/// connection is cut. No caller may hang, and no znode may remain.
 /// </summary>
 public sealed class EveryFrameTests
 {
@@ -14,14 +14,14 @@ public sealed class EveryFrameTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Killed_at_any_frame_the_session_leaves_no_ghost_and_no_stuck_waiter(string recipe) =>
+    public Task Session_expiry_at_any_frame_leaves_no_znode_and_no_hanging_waiter(string recipe) =>
         AtEveryFrameAsync(recipe, static async (server, proxy, client, direction, frame) =>
         {
             var met = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             int left = frame;
             proxy.Filter = passing =>
             {
-                // Holds this frame and everything behind it back until the session is dead.
+                // Withholds this frame and all later ones until the session has expired.
                 if (passing.Direction == direction && Interlocked.Decrement(ref left) == 0)
                 {
                     proxy.BlackHole();
@@ -37,7 +37,7 @@ public sealed class EveryFrameTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cut_at_any_frame_the_connection_costs_nobody_anything(string recipe) =>
+    public Task A_connection_cut_at_any_frame_leaves_no_znode_and_no_hanging_waiter(string recipe) =>
         AtEveryFrameAsync(recipe, static (_, proxy, _, direction, frame) => proxy.OnFrame(direction, frame, FrameVerdict.Cut));
 
     private static async Task AtEveryFrameAsync(
@@ -68,7 +68,7 @@ public sealed class EveryFrameTests
 
         Task<Acquired> acquiring = contention.AcquireAsync(client, CancellationToken.None);
 
-        // The rival leaves when the fault has happened, or when the contender is in its last queue and the rest of its frames depends on it.
+        // The other client releases after the fault, or when the contender is waiting in its last queue and cannot otherwise continue.
         await RecipeWorld.UntilAsync(
             async () => met.IsCompleted || acquiring.IsCompleted
                 || (await RecipeWorld.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),
@@ -82,7 +82,7 @@ public sealed class EveryFrameTests
         }
         catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
         {
-            // Told to the caller, who holds nothing.
+            // The failure is reported to the caller, which holds nothing.
         }
 
         foreach (string queue in contention.Queues)

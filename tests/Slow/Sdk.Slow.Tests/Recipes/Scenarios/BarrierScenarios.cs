@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Closes a gate, waits at it and opens it, while others wait there too.</summary>
+/// <summary>Closes a barrier, waits for it and opens it, while another client also waits.</summary>
 internal sealed class BarrierScenario : Scenario
 {
     private Task _waiting = Task.CompletedTask;
@@ -20,7 +20,7 @@ internal sealed class BarrierScenario : Scenario
 
     public override async Task AfterwardsAsync(Stage stage)
     {
-        // Who was cancelled may have left it closed: it belongs to nobody, and anybody opens it.
+        // A cancelled participant may have left the barrier closed. It has no owner, so any client can open it.
         await stage.Others.CreateBarrier(stage.Root / "gate").OpenAsync();
         await _waiting;
     }
@@ -28,12 +28,12 @@ internal sealed class BarrierScenario : Scenario
     public override async Task CheckAsync(Stage stage) => Assert.Null(await stage.Others.ExistsAsync(stage.Root / "gate"));
 }
 
-/// <summary>Meets somebody and parts again.</summary>
+/// <summary>Enters and leaves a double barrier together with another participant.</summary>
 internal sealed class DoubleBarrierScenario : Scenario
 {
     private volatile bool _otherComes;
 
-    /// <summary>Comes when somebody waits, and again and again: a fault may have parted the two.</summary>
+    /// <summary>Starts once a participant is waiting, and then enters repeatedly, because a fault may separate the two.</summary>
     public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
     {
         await foreach (ChildrenView view in stage.Others.WatchChildrenAsync(stage.Root / "meeting", over))

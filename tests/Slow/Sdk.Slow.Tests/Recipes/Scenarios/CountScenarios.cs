@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Counts to three while somebody else counts too. What is known to have been added is in the number, and nothing that nobody added.</summary>
+/// <summary>
+/// Adds three times while another client also adds. The total must include every confirmed addition, and at most the unknown ones besides.
+/// </summary>
 internal abstract class CountScenario : Scenario
 {
     private const int Additions = 3;
@@ -37,20 +39,12 @@ internal abstract class CountScenario : Scenario
         await FollowAsync(stage.Client, stage.Root / "count", value);
     }
 
-    /// <summary>Adds one.</summary>
-    /// <param name="client">Whose client.</param>
-    /// <param name="path">The znode.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>Whether it is known to have happened.</returns>
+    /// <summary>Adds one, and returns whether the addition is known to have been applied.</summary>
     protected abstract Task<bool> AddAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken);
 
     protected abstract Task<long> GetAsync(ICoordinationClient client, ZnodePath path);
 
-    /// <summary>Waits until whoever follows the number has been shown its end.</summary>
-    /// <param name="client">Whose client.</param>
-    /// <param name="path">The znode.</param>
-    /// <param name="value">The end.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Waits until a subscriber of the number has received its final value.</summary>
     protected virtual Task FollowAsync(ICoordinationClient client, ZnodePath path, long value) => Task.CompletedTask;
 
     private async Task CountAsync(ICoordinationClient client, Stage stage, CancellationToken cancellationToken)
@@ -63,7 +57,7 @@ internal abstract class CountScenario : Scenario
     }
 }
 
-/// <summary>The number with a stream.</summary>
+/// <summary>Counts with a shared count, which also has a stream.</summary>
 internal sealed class SharedCountScenario : CountScenario
 {
     protected override async Task<bool> AddAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
@@ -91,7 +85,7 @@ internal sealed class SharedCountScenario : CountScenario
     }
 }
 
-/// <summary>The number that says when it does not know.</summary>
+/// <summary>Counts with a counter, which can report an unknown outcome.</summary>
 internal sealed class CounterScenario : CountScenario
 {
     protected override async Task<bool> AddAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken) =>

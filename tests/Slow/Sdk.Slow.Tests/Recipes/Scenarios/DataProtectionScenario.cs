@@ -7,7 +7,9 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Keeps a key of ASP.NET's data protection, which is there once, and for all instances. Its interface knows no cancellation.</summary>
+/// <summary>
+/// Stores an ASP.NET Core data protection key, which must exist exactly once for all instances. The API has no cancellation.
+/// </summary>
 internal sealed class DataProtectionScenario : Scenario
 {
     public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
@@ -29,7 +31,7 @@ internal sealed class DataProtectionScenario : Scenario
 
     private static IXmlRepository RepositoryOf(ICoordinationClient client, Stage stage)
     {
-        // The client that is there already takes the place of the one that would be made.
+        // The registered client replaces the one that AddCoordination would create.
         using ServiceProvider services = new ServiceCollection()
             .AddLogging()
             .AddSingleton(client)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Two instances of an elected service: the body runs on one of them at a time, and on each again and again.</summary>
+/// <summary>Two instances of an elected service. Each runs its work repeatedly, but never at the same time as the other.</summary>
 internal sealed class ElectedServiceScenario : Scenario
 {
     private const int Runs = 2;

@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// The same as <see cref="EveryCutTests"/> in memory, where every call that a recipe awaits is a place of its own: before it takes effect,
-/// and between effect and answer.
+/// Like <see cref="EveryCutTests"/>, but in memory. A fault is injected at every call that a recipe awaits, both before and after the call
+/// takes effect.
 /// </summary>
 public sealed class EveryAwaitTests
 {
@@ -20,30 +20,30 @@ public sealed class EveryAwaitTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cancelled_at_any_call_it_leaves_nothing(string recipe) =>
+    public Task Cancellation_at_any_call_leaves_no_znode(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, cancel, _, _) => cancel.Cancel());
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task When_the_session_ends_at_any_call_it_goes_on_with_the_next(string recipe) =>
+    public Task Session_expiry_at_any_call_continues_with_the_next_session(string recipe) =>
         AtEveryCallAsync(recipe, static (stage, client, _, _, _) =>
         {
             stage.Bury(client.Session.Id);
             client.ExpireSession();
         });
 
-    /// <summary>Whoever had something by that session believes it lost before anybody else can have it.</summary>
+    /// <summary>A holder must consider its lock lost before another client can acquire it.</summary>
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task When_the_session_is_presumed_lost_at_any_call_nobody_works_beside_a_rival(string recipe) =>
+    public Task A_session_presumed_lost_at_any_call_preserves_mutual_exclusion(string recipe) =>
         AtEveryCallAsync(recipe, static (_, client, _, _, _) => _ = client.NoticeLossInTimeAsync());
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_lost_answer_at_any_call_breaks_no_promise(string recipe) =>
+    public Task A_response_lost_at_any_call_preserves_the_recipes_guarantees(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, _, path, isAnswer) =>
         {
-            // Reads are repeated by the client itself.
+            // Only the responses to writes are lost, because the client retries reads itself.
             if (isAnswer)
                 throw new OutcomeUnknownException("The answer was lost.", path);
         });
@@ -85,7 +85,7 @@ public sealed class EveryAwaitTests
             },
             cancel.Token);
 
-        // Who disposes a handle whose session is lost does not wait for the end of its release.
+        // Disposing a handle whose session is lost returns before the release has finished.
         await RecipeWorld.UntilAsync(() => Task.FromResult(client.Holds == 0), $"{recipe}, at call {place}: nothing needs the session any more");
 
         Task CallAsync(ZnodePath path, bool isAnswer)

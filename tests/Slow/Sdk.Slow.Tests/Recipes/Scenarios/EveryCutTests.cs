@@ -6,29 +6,28 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Each recipe is used once to count the frames that this takes in both directions, then once for each frame with a fault there: create
-/// sent, reply lost, watch set, and so on. Whatever the frame, the recipe keeps its promises, nobody is stuck, no two work on one thing,
-/// and no znode stays.
+/// Runs each recipe once to count its frames in both directions, and then once per frame with a fault at that frame. The recipe must keep
+/// its guarantees: no caller hangs, no two holders overlap, and no znode remains.
 /// </summary>
 public sealed class EveryCutTests
 {
     private const int AtOnce = 8;
 
-    /// <summary>Frames of each direction that meet a fault, over the whole length; by default the first, the last and some between.</summary>
+    /// <summary>The number of frames per direction that get a fault. The quick scale uses the first, the last and two in between.</summary>
     private static readonly int Places = ProofScale.Of(4, int.MaxValue, int.MaxValue);
 
     public static TheoryData<string> Recipes => Scenario.Names;
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task The_connection_may_be_cut_at_any_frame(string recipe) =>
+    public Task A_connection_cut_at_any_frame_preserves_the_recipes_guarantees(string recipe) =>
         AtEveryFrameAsync(recipe, static (_, _, _) => FrameVerdict.Cut);
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task The_session_may_be_killed_at_any_frame(string recipe) => AtEveryFrameAsync(recipe, static (server, play, _) =>
+    public Task Session_expiry_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (server, play, _) =>
     {
-        // Holds this frame and everything behind it back until the session is dead.
+        // Withholds this frame and all later ones until the session has expired.
         play.Proxy.BlackHole();
         play.Fault = Task.Run(async () =>
         {
@@ -42,7 +41,7 @@ public sealed class EveryCutTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task The_use_may_be_cancelled_at_any_frame(string recipe) => AtEveryFrameAsync(recipe, static (_, play, cancel) =>
+    public Task Cancellation_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (_, play, cancel) =>
     {
         play.Fault = cancel.CancelAsync();
         return FrameVerdict.Forward;
@@ -77,7 +76,7 @@ public sealed class EveryCutTests
             });
         });
 
-        // Rivals make the number of frames vary, so not all places need be reached.
+        // Contention varies the number of frames, so some positions may not be reached.
         Assert.NotEqual(0, met);
     }
 

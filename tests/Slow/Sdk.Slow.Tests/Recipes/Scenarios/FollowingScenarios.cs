@@ -6,7 +6,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Follows a znode, its children, and all below it. Whatever is missed on the way, each cache comes to show what there is.</summary>
+/// <summary>Caches a znode, its children and its subtree. Each cache must reach the server's state, whichever events it misses.</summary>
 internal sealed class CacheScenario : Scenario
 {
     private const int Changes = 3;
@@ -31,7 +31,7 @@ internal sealed class CacheScenario : Scenario
 
     public override Task CheckAsync(Stage stage) => Task.CompletedTask;
 
-    /// <summary>All of it goes and comes again under the same names, which a gap must not hide.</summary>
+    /// <summary>Deletes and recreates all znodes under the same names, which a cache must detect even across a disconnect.</summary>
     private static async Task ReplaceAsync(ICoordinationClient client, ZnodePath[] branch, byte[] data)
     {
         for (int i = branch.Length - 1; i >= 0; i--)
@@ -53,7 +53,7 @@ internal sealed class CacheScenario : Scenario
     }
 }
 
-/// <summary>Picks instances of a service while one after another comes and goes.</summary>
+/// <summary>Picks instances of a service while they register and deregister one after another.</summary>
 internal sealed class PickerScenario : Scenario
 {
     private const int Instances = 3;
@@ -88,7 +88,7 @@ internal sealed class PickerScenario : Scenario
     public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);
 }
 
-/// <summary>Loads settings and follows them while somebody changes them.</summary>
+/// <summary>Loads settings and reloads them while another client changes them.</summary>
 internal sealed class ConfigurationScenario : Scenario
 {
     private const int Changes = 3;
@@ -128,7 +128,7 @@ internal sealed class ConfigurationScenario : Scenario
 
     public override Task CheckAsync(Stage stage)
     {
-        // Not before: the source closes its client, which everybody has needed until now.
+        // Disposed last, because the source closes the client that the rest of the scenario uses.
         ((IDisposable)_settings!).Dispose();
         return Task.CompletedTask;
     }

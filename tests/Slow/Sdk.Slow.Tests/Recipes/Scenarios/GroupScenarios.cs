@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Joins a group, changes what it says about itself, and leaves, while somebody else stays.</summary>
+/// <summary>Joins a group, changes its member data and leaves, while another member stays.</summary>
 internal sealed class GroupScenario : Scenario
 {
     public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
@@ -33,7 +33,7 @@ internal sealed class GroupScenario : Scenario
     private static IGroup GroupOf(ICoordinationClient client, Stage stage) => client.CreateGroup(stage.Root / "group");
 }
 
-/// <summary>Keeps a znode alive, changes it, and gives it up.</summary>
+/// <summary>Maintains a persistent node, changes it and disposes it.</summary>
 internal sealed class PersistentNodeScenario(bool ephemeral) : Scenario
 {
     public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
@@ -49,7 +49,7 @@ internal sealed class PersistentNodeScenario(bool ephemeral) : Scenario
     public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, stage.Root.Value, 0);
 }
 
-/// <summary>Keeps a znode that outlives its handle, and leaves it to the next one who keeps it.</summary>
+/// <summary>Maintains a znode with a time to live, which outlives its handle and is adopted by the next one.</summary>
 internal sealed class TimeToLiveScenario : Scenario
 {
     private static readonly PersistentNodeOptions Options = new() { TimeToLive = TimeSpan.FromHours(1) };
@@ -73,13 +73,13 @@ internal sealed class TimeToLiveScenario : Scenario
         Znode kept = (await stage.Others.TryGetAsync(path))!;
         Assert.True(kept.Data.Span.SequenceEqual("3"u8));
 
-        // Who was cancelled early may have left none.
+        // A participant that was cancelled early may not have created the znode.
         if (left is { } stat)
             Assert.Equal(stat.Czxid, kept.Stat.Czxid);
     }
 }
 
-/// <summary>Registers a service, updates it, and withdraws it.</summary>
+/// <summary>Registers, updates and deregisters a service instance.</summary>
 internal sealed class RegistrationScenario : Scenario
 {
     private static readonly ServiceInstance First = new() { Name = "stock", Id = "one", Address = "10.0.0.1", Port = 80 };

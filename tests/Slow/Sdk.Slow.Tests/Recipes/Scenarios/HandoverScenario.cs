@@ -3,7 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Two who lead until they are asked to hand over, and ask for that while they wait. One who stays deaf leaves both stuck.</summary>
+/// <summary>
+/// Two participants lead until they are asked to hand over, and request a handover while they wait. A missed request hangs both.
+/// </summary>
 internal sealed class HandoverScenario : Scenario
 {
     private const int Times = 2;
@@ -37,7 +39,7 @@ internal sealed class HandoverScenario : Scenario
             }
             catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
             {
-                // Told to the caller, who does not lead.
+                // The failure is reported to the caller, which does not lead.
             }
         }
     }
@@ -46,7 +48,7 @@ internal sealed class HandoverScenario : Scenario
 
     private static ZnodePath PathOf(Stage stage) => stage.Root / "led";
 
-    /// <summary>Whoever leads by now is asked, again and again: a request is for one term, and the asker may be told nothing of its fate.</summary>
+    /// <summary>Repeats the request, because it applies to only one term and its sender cannot tell whether it arrived.</summary>
     private static async Task<LeaderTerm> AskAndWaitAsync(ILeaderLatch latch, CancellationToken cancellationToken)
     {
         while (true)
@@ -60,7 +62,7 @@ internal sealed class HandoverScenario : Scenario
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                // Once more.
+                // Requests the handover again.
             }
         }
     }

@@ -3,9 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Holds something that nobody else may hold, twice, while a rival wants it all the time.</summary>
-/// <param name="acquire">Acquires it.</param>
-/// <param name="rival">How the rival does that; null for the same way.</param>
+/// <summary>Acquires an exclusive recipe twice, while another client contends for it continuously.</summary>
+/// <param name="acquire">Acquires the recipe.</param>
+/// <param name="rival">The other client's acquisition, or null to use the same one.</param>
 internal sealed class HoldScenario(
     Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>> acquire,
     Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>>? rival = null) : Scenario
@@ -20,7 +20,7 @@ internal sealed class HoldScenario(
 
     public static HoldScenario WriteLock { get; } = new(WriteAsync);
 
-    /// <summary>Reads, while the rival writes.</summary>
+    /// <summary>Acquires a read lock, while the other client acquires the write lock.</summary>
     public static HoldScenario ReadLock { get; } = new(
         static async (client, path, token) =>
         {
@@ -29,7 +29,7 @@ internal sealed class HoldScenario(
         },
         WriteAsync);
 
-    /// <summary>Writes and goes on as a reader, while the rival writes.</summary>
+    /// <summary>Acquires and downgrades a write lock, while the other client acquires the write lock.</summary>
     public static HoldScenario Downgrade { get; } = new(
         static async (client, path, token) =>
         {
@@ -105,7 +105,7 @@ internal sealed class HoldScenario(
             }
             catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
             {
-                // Told to the caller, who holds nothing.
+                // The failure is reported to the caller, which holds nothing.
             }
         }
     }

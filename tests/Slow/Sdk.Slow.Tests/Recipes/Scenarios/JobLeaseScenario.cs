@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Does a job that is due once, while a rival begins it again and again and never ends it.</summary>
+/// <summary>Completes a job that is due once, while another client repeatedly begins it without completing it.</summary>
 internal sealed class JobLeaseScenario : Scenario
 {
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
@@ -51,13 +51,13 @@ internal sealed class JobLeaseScenario : Scenario
         if (_isNoted is { } isNoted)
             Assert.Equal(isNoted, notes > 0);
 
-        // What was cancelled is given back in the background.
+        // A cancelled run is released in the background.
         await RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/job/running", 0);
         await using IJobRun? run = await stage.Others.CreateJobLease(stage.Root / "job").TryBeginAsync(Interval);
         Assert.Equal(notes == 0, run is not null);
     }
 
-    /// <summary>One honest attempt, which may fail with the connection.</summary>
+    /// <summary>Makes one attempt, and treats a connection failure as a missed one.</summary>
     private static async Task<IJobRun?> TryBeginAsync(IJobLease job, CancellationToken cancellationToken)
     {
         try

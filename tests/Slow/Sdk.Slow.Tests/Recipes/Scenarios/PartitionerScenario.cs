@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Takes its share of some partitions, and gives it back to the one who had them all.</summary>
+/// <summary>Takes its share of the partitions, and then returns it to the member that had all of them.</summary>
 internal sealed class PartitionerScenario : Scenario
 {
     private static readonly string[] Partitions = ["a", "b", "c", "d"];

@@ -4,15 +4,14 @@ using Xunit.Sdk;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Plays a <see cref="Scenario"/> once and looks at what is left.</summary>
+/// <summary>Runs a <see cref="Scenario"/> once and checks the resulting state.</summary>
 internal static class Performance
 {
-    /// <summary>Plays it.</summary>
+    /// <summary>Runs a scenario with one fault.</summary>
     /// <param name="recipe">The scenario's name.</param>
-    /// <param name="stage">Where.</param>
-    /// <param name="fault">Arranges for the fault; says what it will be.</param>
-    /// <param name="cancellationToken">Given to the participant.</param>
-    /// <returns>A task.</returns>
+    /// <param name="stage">The clients and the root path.</param>
+    /// <param name="fault">Injects the fault and returns its description.</param>
+    /// <param name="cancellationToken">The token passed to the participant.</param>
     public static async Task RunAsync(string recipe, Stage stage, Func<string> fault, CancellationToken cancellationToken = default)
     {
         string what = "";
@@ -25,7 +24,7 @@ internal static class Performance
             what = fault();
             await PlayAsync(scenario, stage, cancellationToken).WaitAsync(Hang.Limit, CancellationToken.None);
 
-            // What was cancelled may still be on its way.
+            // Cancelled requests may still be in flight.
             await stage.Client.SyncAsync(stage.Root, CancellationToken.None);
             await scenario.AfterwardsAsync(stage);
             await over.CancelAsync();
@@ -40,10 +39,9 @@ internal static class Performance
         }
     }
 
-    /// <summary>Chooses places evenly over a length, the first and the last among them.</summary>
-    /// <param name="length">The length.</param>
-    /// <param name="places">How many places at most.</param>
-    /// <returns>Their numbers, from 1.</returns>
+    /// <summary>
+    /// Returns at most <paramref name="places"/> evenly spaced positions from 1 to <paramref name="length"/>, including both ends.
+    /// </summary>
     public static IEnumerable<int> Spread(int length, int places) => length <= places
         ? Enumerable.Range(1, length)
         : Enumerable.Range(0, places).Select(i => 1 + (i * (length - 1) / (places - 1)));
@@ -59,11 +57,11 @@ internal static class Performance
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // As it should be.
+            // The cancellation is expected.
         }
     }
 
-    /// <summary>No znode of a session stays, though all sessions live on.</summary>
+    /// <summary>Waits until no ephemeral znode remains, although all sessions are still open.</summary>
     private static async Task NobodyIsLeftAsync(Stage stage)
     {
         List<ZnodePath> left = [];

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Puts an item in, puts one back, completes one, while a rival takes items and gives them back.</summary>
+/// <summary>Puts, requeues and completes one item each, while another client takes and releases items.</summary>
 internal sealed class QueueScenario : Scenario
 {
     private const int Prepared = 2;
@@ -56,7 +56,7 @@ internal sealed class QueueScenario : Scenario
         int left = await queue.CountAsync();
         Assert.InRange(left, _least, _most);
 
-        // Each of them can still be had.
+        // Every remaining item must still be deliverable.
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync(limit.Token).GetAsyncEnumerator(limit.Token);
         for (int i = 0; i < left; i++)
@@ -70,7 +70,7 @@ internal sealed class QueueScenario : Scenario
 
     private static IDistributedQueue QueueOf(ICoordinationClient client, Stage stage) => client.CreateQueue(stage.Root / "items");
 
-    /// <summary>Puts an item behind the others; their number stays.</summary>
+    /// <summary>Moves an item to the end of the queue, which does not change the item count.</summary>
     private static async Task<bool> RequeueAsync(IQueueItem item, CancellationToken cancellationToken)
     {
         try

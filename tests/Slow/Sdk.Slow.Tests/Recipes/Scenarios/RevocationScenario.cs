@@ -3,7 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Two who hold a lock until they are asked for it, and ask for it while they wait. One who stays deaf leaves both stuck.</summary>
+/// <summary>
+/// Two clients hold a lock until they are asked to release it, and request its release while they wait. A missed request hangs both.
+/// </summary>
 internal sealed class RevocationScenario : Scenario
 {
     private const int Times = 2;
@@ -37,7 +39,7 @@ internal sealed class RevocationScenario : Scenario
             }
             catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
             {
-                // Told to the caller, who holds nothing.
+                // The failure is reported to the caller, which holds nothing.
             }
         }
     }
@@ -46,7 +48,7 @@ internal sealed class RevocationScenario : Scenario
 
     private static ZnodePath PathOf(Stage stage) => stage.Root / "held";
 
-    /// <summary>Whoever is first by now is asked, again and again: a request is for one holder, and the asker may be told nothing of its fate.</summary>
+    /// <summary>Repeats the request, because it applies to only one holder and its sender cannot tell whether it arrived.</summary>
     private static async Task<IDistributedLockHandle> AskAndAcquireAsync(IDistributedLock wanted, CancellationToken cancellationToken)
     {
         while (true)

@@ -2,12 +2,12 @@
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// What one participant does with a recipe from beginning to end, and what must be true whatever happens to it meanwhile. It is played
-/// again and again, each time with one fault at another place. No exception may come out of it that the recipe does not promise.
+/// One participant's complete use of a recipe, and the invariants that must hold under any fault. It runs many times, each with one fault
+/// at a different position. It may throw only the exceptions that the recipe documents.
 /// </summary>
 internal abstract class Scenario
 {
-    /// <summary>Every recipe.</summary>
+    /// <summary>Every scenario, by name.</summary>
     public static readonly IReadOnlyDictionary<string, Func<Scenario>> All = new Dictionary<string, Func<Scenario>>(StringComparer.Ordinal)
     {
         ["lock"] = static () => HoldScenario.Lock,
@@ -41,46 +41,31 @@ internal abstract class Scenario
         ["configuration"] = static () => new ConfigurationScenario(),
     };
 
-    /// <summary>They follow what others change, and make no calls of which the effect or the answer could be lost.</summary>
+    /// <summary>The scenarios that only watch changes, so they make no write whose outcome could be unknown.</summary>
     private static readonly string[] Followers = ["caches", "picker", "configuration"];
 
     /// <summary>The names, for theories.</summary>
     public static TheoryData<string> Names => [.. All.Keys];
 
-    /// <summary>The names of those that write.</summary>
+    /// <summary>The names of the scenarios that write.</summary>
     public static TheoryData<string> Writers => [.. All.Keys.Except(Followers, StringComparer.Ordinal)];
 
-    /// <summary>What others have done before.</summary>
-    /// <param name="stage">The stage.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Creates the initial state.</summary>
     public virtual Task PrepareAsync(Stage stage) => Task.CompletedTask;
 
-    /// <summary>What others do all the time.</summary>
-    /// <param name="stage">The stage.</param>
-    /// <param name="over">Fires when they shall come to their end.</param>
-    /// <returns>Completes then.</returns>
+    /// <summary>Runs the other clients' activity until <paramref name="over"/> is cancelled.</summary>
     public virtual Task MeanwhileAsync(Stage stage, CancellationToken over) => Task.CompletedTask;
 
-    /// <summary>What the participant does that meets the fault.</summary>
-    /// <param name="stage">The stage.</param>
-    /// <param name="cancellationToken">Given to every call.</param>
-    /// <returns>Completes when everything is given back.</returns>
+    /// <summary>Runs the participant that the fault affects, and completes when it has released everything.</summary>
     public abstract Task PlayAsync(Stage stage, CancellationToken cancellationToken);
 
-    /// <summary>What the others must come to once the participant has left.</summary>
-    /// <param name="stage">The stage.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Waits for the state that the other clients must reach after the participant has left.</summary>
     public virtual Task AfterwardsAsync(Stage stage) => Task.CompletedTask;
 
-    /// <summary>What must be true when all have left.</summary>
-    /// <param name="stage">The stage.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Asserts the final state after all clients have left.</summary>
     public abstract Task CheckAsync(Stage stage);
 
-    /// <summary>Runs what blocks its thread on one of its own: many of them at once would leave the pool none for everybody else.</summary>
-    /// <typeparam name="T">Of the result.</typeparam>
-    /// <param name="work">What to run.</param>
-    /// <returns>Its result.</returns>
+    /// <summary>Runs blocking work on a dedicated thread, because many concurrent runs would exhaust the thread pool.</summary>
     protected static Task<T> OnOwnThreadAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

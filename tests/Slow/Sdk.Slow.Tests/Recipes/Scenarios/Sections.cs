@@ -1,13 +1,13 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Sees who works on what, and knows that only one may work on a thing at a time.</summary>
+/// <summary>Tracks which client works on which resource, and records violations of mutual exclusion.</summary>
 internal sealed class Sections
 {
     private readonly Lock _gate = new();
     private readonly List<Presence> _inside = [];
     private readonly List<string> _faults = [];
 
-    /// <summary>Every two who were in at once.</summary>
+    /// <summary>A description of each overlap.</summary>
     public IReadOnlyList<string> Faults
     {
         get
@@ -17,17 +17,18 @@ internal sealed class Sections
         }
     }
 
-    /// <summary>Somebody begins to work on a thing.</summary>
-    /// <param name="thing">The thing.</param>
-    /// <param name="who">Whose work it is.</param>
-    /// <param name="believes">Whether it still takes itself for the only one; who has been told of a loss does not.</param>
+    /// <summary>Records that a client starts to work on a resource.</summary>
+    /// <param name="thing">The resource's name.</param>
+    /// <param name="who">The client's name.</param>
+    /// <param name="believes">Returns whether the client still considers itself the holder. It is false once the client knows of its
+    /// loss.</param>
     /// <returns>To be disposed when the work is done.</returns>
     public IDisposable Enter(string thing, string who, Func<bool> believes)
     {
         var presence = new Presence(this, thing, who, believes);
         lock (_gate)
         {
-            // Its session may have been ended from outside while it was on its way in.
+            // The test may have expired the client's session while it was entering.
             if (believes() && _inside.Find(other => other.Thing == thing && other.Believes()) is { } other)
                 _faults.Add($"{who} worked on {thing} beside {other.Who}");
             _inside.Add(presence);
@@ -36,10 +37,7 @@ internal sealed class Sections
         return presence;
     }
 
-    /// <summary>Whether somebody, or a certain one, works on a thing now.</summary>
-    /// <param name="thing">The thing.</param>
-    /// <param name="who">Null for anybody.</param>
-    /// <returns>Whether it is so.</returns>
+    /// <summary>Returns whether the given client, or any client if it is null, is working on a resource.</summary>
     public bool IsTaken(string thing, string? who = null)
     {
         lock (_gate)

@@ -4,10 +4,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Where a <see cref="Scenario"/> is played: one client that meets the faults, and one that meets none.</summary>
-/// <param name="client">The client that meets the faults.</param>
-/// <param name="others">Rivals and observers.</param>
-/// <param name="root">Everything of this stage lies below.</param>
+/// <summary>The context of a <see cref="Scenario"/>: one client that the faults affect, and one that they do not.</summary>
+/// <param name="client">The client that the faults affect.</param>
+/// <param name="others">The client for competitors and observers.</param>
+/// <param name="root">The root path of the scenario's znodes.</param>
 internal sealed class Stage(ICoordinationClient client, ICoordinationClient others, ZnodePath root)
 {
     private readonly ConcurrentDictionary<long, bool> _ended = new();
@@ -20,13 +20,14 @@ internal sealed class Stage(ICoordinationClient client, ICoordinationClient othe
 
     public Sections Sections { get; } = new();
 
-    /// <summary>A session is about to be ended from outside: what was held by it is nobody's, though its client learns it a moment later.</summary>
-    /// <param name="session">Its id.</param>
+    /// <summary>
+    /// Marks a session that the test is about to expire. Its locks no longer count as held, although its client notices only later.
+    /// </summary>
     public void Bury(long session) => _ended[session] = true;
 
-    /// <summary>The client that meets the faults begins to work on a thing.</summary>
-    /// <param name="thing">The thing.</param>
-    /// <param name="lost">Fires when the right to it is lost.</param>
+    /// <summary>Records that the client under test starts to work on a resource.</summary>
+    /// <param name="thing">The resource's name.</param>
+    /// <param name="lost">Cancelled when the lock on the resource is lost.</param>
     /// <returns>To be disposed when the work is done.</returns>
     public IDisposable Work(string thing, CancellationToken lost)
     {
@@ -34,16 +35,14 @@ internal sealed class Stage(ICoordinationClient client, ICoordinationClient othe
         return Sections.Enter(thing, "the client", () => !lost.IsCancellationRequested && !_ended.ContainsKey(session));
     }
 
-    /// <summary>A rival begins to work on a thing.</summary>
-    /// <param name="thing">The thing.</param>
-    /// <param name="lost">Fires when the right to it is lost.</param>
+    /// <summary>Records that the other client starts to work on a resource.</summary>
+    /// <param name="thing">The resource's name.</param>
+    /// <param name="lost">Cancelled when the lock on the resource is lost.</param>
     /// <returns>To be disposed when the work is done.</returns>
     public IDisposable WorkOfRival(string thing, CancellationToken lost) =>
         Sections.Enter(thing, "the rival", () => !lost.IsCancellationRequested);
 
-    /// <summary>Does something whose outcome may be unknown by contract.</summary>
-    /// <param name="write">What to do.</param>
-    /// <returns>Whether it is known to have happened.</returns>
+    /// <summary>Runs a write whose outcome may be unknown, and returns whether it is known to have completed.</summary>
     public static async Task<bool> IsSureAsync(Func<Task> write)
     {
         try
