@@ -9,19 +9,22 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Proof 4 where the holder's connection is in order and its server is not: cut off from its quorum, as a follower or as the leader that the
-/// others depose, it goes on answering while they give the session away.
+/// Tests the local deadline when the holder's connection is healthy but its server, a follower or a deposed leader, is partitioned from the
+/// quorum. That server keeps responding while the others expire the session.
 /// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
 public sealed class CutOffServerTests
 {
-    /// <summary>Milliseconds; with <see cref="SyncLimit"/> a server without its quorum serves for a minute, far longer than any session here lives.</summary>
+    /// <summary>
+    /// In milliseconds. With <see cref="SyncLimit"/>, a server without a quorum keeps serving for a minute, far longer than any session
+    /// here lasts.
+    /// </summary>
     private const int TickTime = 200;
 
     private const int SyncLimit = 300;
 
-    /// <summary>How often holders are set up that all still hold when the network is cut.</summary>
+    /// <summary>The maximum number of attempts to set up holders that all still hold their locks when the partition starts.</summary>
     private const int MostScenes = 5;
 
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(60);
@@ -33,7 +36,7 @@ public sealed class CutOffServerTests
     [InlineData(MemberKind.Own, true)]
     [InlineData(MemberKind.Apache, false)]
     [InlineData(MemberKind.Apache, true)]
-    public async Task The_token_fires_before_a_rival_holds(MemberKind kind, bool leads)
+    public async Task The_lost_token_fires_before_another_client_acquires(MemberKind kind, bool leads)
     {
         if (kind == MemberKind.Apache)
             Peers.Require(Peer.Apache);
@@ -62,7 +65,7 @@ public sealed class CutOffServerTests
         await using Scene scene = await SetSceneAsync(rival, home.ConnectionString);
         await network.SeparateAsync(home.Id);
 
-        // Else they would miss their leader no sooner than it misses them.
+        // Otherwise the followers would notice the partition no sooner than the leader does.
         if (leads)
             await network.BreakWithAsync(home.Id);
 
@@ -71,7 +74,7 @@ public sealed class CutOffServerTests
         await scene.Naive.AnswerAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         bool naiveBelieved = scene.Naive.SafeFor > TimeSpan.Zero;
 
-        // Too late is a violation; how much too late is worth knowing.
+        // A late token is already a violation. Waiting for it shows how late it was.
         await Task.WhenAll(scene.Holders.Select(static one => one.FiresAsync()));
         (Held[] held, TimeSpan cutOff) = (scene.Holders, scene.LookedAt);
         TimeSpan?[] margins = [.. held.Zip(acquired, static (one, at) => at - one.Fired)];
@@ -83,11 +86,11 @@ public sealed class CutOffServerTests
         Assert.All(margins, lead => Assert.True(lead >= TimeSpan.Zero, $"a token fired {-lead} after a rival held\n{ensemble}"));
         Assert.All(held, one => Assert.True(one.Fired >= cutOff, "a token fired without a reason"));
 
-        // The trial is worth something: whoever counts from the last answer is wrong in it.
+        // The test is meaningful only if a deadline counted from the last response would have been wrong.
         Assert.True(naiveBelieved, $"the server that was cut off did not go on answering\n{ensemble}");
     }
 
-    /// <summary>Half a second without an answer ends such short sessions, rightly and to no purpose: others take their place.</summary>
+    /// <summary>Retries the setup, because a stall of half a second legitimately ends such short sessions before the test begins.</summary>
     private static async Task<Scene> SetSceneAsync(CoordinationClient rival, string server)
     {
         for (int number = 1; ; number++)
@@ -128,10 +131,10 @@ public sealed class CutOffServerTests
         }
     }
 
-    /// <summary>Everybody holds on the server that is going to be cut off, and has a rival behind him at the others.</summary>
+    /// <summary>The holders on the server that will be partitioned. Each has a waiter that is connected to the other servers.</summary>
     private sealed record Scene(NaiveHolder Naive, Task<TimeSpan> NaiveRival, Held[] Holders, Task<TimeSpan>[] Rivals) : IAsyncDisposable
     {
-        /// <summary>When it was last asked whether all hold.</summary>
+        /// <summary>The time of the last check that all holders still hold.</summary>
         public TimeSpan LookedAt { get; private set; }
 
         public static async Task<Scene> SetAsync(CoordinationClient rival, string server, int number)
@@ -147,7 +150,7 @@ public sealed class CutOffServerTests
             Task<TimeSpan> naiveRival = AcquireAsync(rival, naivePath, isTerm: false);
             using (var queued = CancellationTokenSource.CreateLinkedTokenSource(Cancellation))
             {
-                // A rival whose holder has lost its session by then never stands behind anybody.
+                // If the holder has already lost its session, the waiter acquires at once and the queue never has two entries.
                 await Task.WhenAll(held.Zip(rivals, (one, other) => Task.WhenAny(other, AwaitQueueAsync(rival, one.Path, queued.Token)).Unwrap()));
                 await queued.CancelAsync();
             }
@@ -156,7 +159,7 @@ public sealed class CutOffServerTests
             return new Scene(naive, naiveRival, held, rivals);
         }
 
-        /// <summary>Whether all still hold.</summary>
+        /// <summary>Returns whether all holders still hold.</summary>
         public bool IsWhole()
         {
             LookedAt = BootClock.Now;
@@ -171,7 +174,7 @@ public sealed class CutOffServerTests
         }
     }
 
-    /// <summary>A hold on the server that is going to be cut off.</summary>
+    /// <summary>A lock or leadership term held through the server that will be partitioned.</summary>
     private sealed record Held(CoordinationClient Client, ZnodePath Path, bool IsTerm)
     {
         private readonly TaskCompletionSource _hasFired = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -186,7 +189,7 @@ public sealed class CutOffServerTests
             _hasFired.TrySetResult();
         }
 
-        /// <summary>Waits until it has fired, for as long as it may take at the very worst.</summary>
+        /// <summary>Waits up to 10 s for the token to fire.</summary>
         public async Task FiresAsync() =>
             await _hasFired.Task.WaitAsync(TimeSpan.FromSeconds(10), Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

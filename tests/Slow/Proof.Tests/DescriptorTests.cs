@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>A server without a free descriptor: accepting pauses, and nobody who is connected notices.</summary>
+/// <summary>A server that runs out of file descriptors pauses accepting and keeps serving its existing connections.</summary>
 public sealed class DescriptorTests
 {
     private const int Spare = 3;
@@ -13,7 +13,7 @@ public sealed class DescriptorTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Without_a_free_descriptor_accepting_pauses_and_who_is_connected_is_served()
+    public async Task Without_a_free_descriptor_accepting_pauses_and_existing_clients_are_served()
     {
         await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         var endpoint = new IPEndPoint(IPAddress.Loopback, server.Port);
@@ -37,7 +37,7 @@ public sealed class DescriptorTests
             Assert.True(used < TimeSpan.FromMilliseconds(600), $"{used} of processor time for waiting");
             Assert.InRange(server.Descriptors(), 0, limit);
 
-            // Room again: whoever waited is served without having to come back.
+            // Once descriptors are available, the waiting connections are served without reconnecting.
             await LimitAsync(server, "20000:20000");
             ConnectResponse late = await crowd[^1].HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
             Assert.NotEqual(0, late.SessionId);
@@ -51,7 +51,7 @@ public sealed class DescriptorTests
 
     private static async Task WriteAsync(OwnServer server, RawClient client)
     {
-        // A second of work at least, so that a loop that spins would show in the processor time.
+        // Runs for at least a second, so that a busy loop would show in the CPU time.
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         try
         {

@@ -6,21 +6,24 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Proof 5: strangers send garbage, say nothing, or come in thousands, from processes of their own, while a client works. The client
-/// sees no error and no long wait; the server's memory stays bounded and comes back; its log says what happened, once.
+/// Other processes send garbage, stay silent or open thousands of sessions while a client works. The client must see no error and no long
+/// delay. The server's memory must stay bounded and be released, and its log must not be flooded.
 /// </summary>
 public sealed class GarbageTests
 {
     private const int MaxFrame = 0xfffff;
 
-    /// <summary>What a connection may cost the server while it is open, and what any crowd may cost besides.</summary>
+    /// <summary>The memory allowed per open connection. The slack below is allowed once, for any number of connections.</summary>
     private const long BytesPerConnection = 32 * 1024;
     private const long SlackBytes = 96L * 1024 * 1024;
 
-    /// <summary>The noise of the collector between two waves; 4 KiB left behind per connection would be more.</summary>
+    /// <summary>The allowance for garbage collector noise between waves. A leak of 4 KiB per connection would exceed it.</summary>
     private const long GrowthPerWaves = 48L * 1024 * 1024;
 
-    /// <summary>Per wave: a few kinds of trouble, each told when it starts and counted when it is over; some of it takes two intervals of the log.</summary>
+    /// <summary>
+    /// The log lines allowed per wave. Each kind of problem is logged when it starts and summarized when it ends, and some span two log
+    /// intervals.
+    /// </summary>
     private const int MostLogLines = 40;
 
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(10);
@@ -29,7 +32,7 @@ public sealed class GarbageTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Garbage_and_silence_are_cut_and_others_do_not_notice()
+    public async Task Garbage_and_silent_connections_are_closed_without_affecting_other_clients()
     {
         using var machine = new StallGauge();
         await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
@@ -58,7 +61,7 @@ public sealed class GarbageTests
     }
 
     [Fact]
-    public async Task Thousands_of_idle_sessions_and_their_end_go_unnoticed_by_others()
+    public async Task Thousands_of_idle_sessions_and_their_expiry_do_not_affect_other_clients()
     {
         using var machine = new StallGauge();
         await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
@@ -80,7 +83,7 @@ public sealed class GarbageTests
         Assert.StartsWith($"alive {ProofCounts.IdleSessions} ", alive, StringComparison.Ordinal);
         long peak = gauge.TakePeak();
 
-        // Killed, not closed: the sessions end by expiry, in one storm of as many transactions.
+        // The process is killed, so its sessions all expire at once instead of being closed.
         await crowd.DisposeAsync();
         await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
         await Eventually.HoldsAsync(async () => await SessionsAsync(server) <= sessionsBefore, Hang.Limit, server.Describe, Cancellation);
@@ -127,7 +130,7 @@ public sealed class GarbageTests
         return reports;
     }
 
-    /// <summary>The memory once the server has had its chance to give it back; an idle runtime collects when it next allocates.</summary>
+    /// <summary>Returns the server's memory after giving it time to shrink. An idle runtime collects only when it next allocates.</summary>
     private static async Task<long> SettledMemoryAsync(OwnServer server, long goal)
     {
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
@@ -137,7 +140,7 @@ public sealed class GarbageTests
     }
 
     /// <param name="wave">The wave.</param>
-    /// <param name="stalled">What the machine makes everybody wait.</param>
+    /// <param name="stalled">The allowance for the machine's own scheduling delays.</param>
     private static void AssertCut(GarbageWave wave, TimeSpan stalled)
     {
         Assert.All(wave.Reports, report => Assert.True(report.Left == 0 && report.Unopened == 0, $"{report}"));
@@ -170,8 +173,8 @@ public sealed class GarbageTests
     }
 }
 
-/// <summary>One wave of garbage and silence.</summary>
-/// <param name="Reports">What became of the crowds; the silent one first.</param>
-/// <param name="Peak">The server's memory at most.</param>
+/// <summary>One wave of garbage and silent connections.</summary>
+/// <param name="Reports">The result of each group of connections, with the silent ones first.</param>
+/// <param name="Peak">The server's peak memory.</param>
 /// <param name="After">The server's memory afterwards.</param>
 internal sealed record GarbageWave(IReadOnlyList<CrowdReport> Reports, long Peak, long After);

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Proof 4: whatever happens to a holder's connection, and whenever, its lost token fires before a rival holds. Instants are taken with
-/// one clock in one process: the holder's in the token's callback, the rival's when its acquire has returned.
+/// Whenever and however a holder's connection fails, its lost token fires before another client acquires. Both instants come from one clock
+/// in one process: the first in the token's callback, and the second when the acquisition returns.
 /// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
@@ -16,38 +16,40 @@ public sealed class LocalDeadlineTests
 {
     private const int TickTime = 200;
 
-    /// <summary>How often a black hole is tried whose token has fired before it.</summary>
+    /// <summary>The maximum number of attempts at a trial whose token fires before the black hole.</summary>
     private const int MostTrials = 4;
 
-    /// <summary>The margin is max(1 s, a quarter of the timeout), so below 2 s nothing would be left to live in.</summary>
+    /// <summary>
+    /// The safety margin is max(1 s, a quarter of the timeout), so a timeout under 2 s would leave too little usable time.
+    /// </summary>
     private static readonly TimeSpan[] Timeouts = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(3)];
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_token_fires_before_a_rival_holds()
+    public async Task The_lost_token_fires_before_another_client_acquires()
     {
         await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await ProveAsync("our server", server.ConnectionString);
     }
 
     [Fact]
-    public async Task The_token_fires_before_a_rival_holds_on_Apaches_server()
+    public async Task The_lost_token_fires_before_another_client_acquires_on_Apaches_server()
     {
         await using ApacheServer server = await ApacheServer.StartAsync(new ApacheServerOptions { TickTime = TickTime }, Cancellation);
         await ProveAsync("Apache 3.8.0", server.ConnectionString);
     }
 
-    /// <summary>The proof can fail: a deadline that counts from the last answer fires after the rival holds.</summary>
+    /// <summary>Shows that the test can fail: a deadline counted from the last response fires after the other client acquires.</summary>
     [Fact]
-    public async Task A_deadline_that_counts_from_the_last_answer_fires_too_late_and_that_is_seen()
+    public async Task A_deadline_counted_from_the_last_response_is_detected_as_too_late()
     {
         await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);
         var plan = new DeadlinePlan(
             TimeSpan.FromSeconds(2), Phase: default, Direction: null, DelayToServer: default, DelayToClient: TimeSpan.FromMilliseconds(600), IsTerm: false);
 
-        // A rival that is itself held up by a busy machine may come late enough to hide it: once in some trials is enough.
+        // A busy machine can delay the other client enough to hide the violation, so one violation in several trials is enough.
         List<DeadlineOutcome> outcomes = [];
         for (int trial = 1; trial <= 5 && !outcomes.Exists(static o => o.Lead < TimeSpan.Zero); trial++)
         {
@@ -70,7 +72,7 @@ public sealed class LocalDeadlineTests
             {
                 var plan = DeadlinePlan.Draw(new Random(seed + number), Timeouts);
 
-                // Half a second without an answer, and all tokens fire that are waiting for their black hole: rightly, and to no purpose.
+                // A stall of half a second legitimately fires the token before the black hole. Such a trial shows nothing and is repeated.
                 for (int trial = 1; trial <= MostTrials; trial++)
                 {
                     DeadlineOutcome outcome = await new DeadlineTrial(server, $"/deadline-{number}-{trial}", plan).RunAsync(cancel);

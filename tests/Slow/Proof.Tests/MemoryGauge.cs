@@ -20,7 +20,7 @@ internal sealed class MemoryGauge : IAsyncDisposable
 
     public static double MiB(long bytes) => bytes / 1048576.0;
 
-    /// <summary>The most seen since the last call.</summary>
+    /// <summary>Returns the peak since the last call.</summary>
     public long TakePeak() => Interlocked.Exchange(ref _peak, 0);
 
     public async ValueTask DisposeAsync()
@@ -44,7 +44,7 @@ internal sealed class MemoryGauge : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Over.
+            // The gauge was disposed.
         }
     }
 }

@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Proof 3, first part. What counts as a section and as an overlap: <see cref="SectionHistory"/>.</summary>
+/// <summary>Tests mutual exclusion while processes are killed. <see cref="SectionHistory"/> defines sections and overlaps.</summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
 public sealed class MutualExclusionTests : IAsyncLifetime
@@ -16,7 +16,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     private const int LeastSectionsPerSecond = 2;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whoever is inside for longer means to stay.</summary>
+    /// <summary>A holder that has been inside for longer than this is in one of the long sections.</summary>
     private static readonly TimeSpan ShortStay = TimeSpan.FromMilliseconds(50);
 
     private readonly Random _random = new(ProofSeed.Value);
@@ -44,7 +44,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         int faults = 0;
         double leastSections = LeastSectionsPerSecond * ProofCounts.MutualExclusion.TotalSeconds;
 
-        // Where restarts take long the faults go on for longer, until there were enough sections among them.
+        // If restarts are slow, the faults continue until enough sections have run.
         while (BootClock.Now - begun is var lasted
             && (lasted < ProofCounts.MutualExclusion || (_recorder.Count(ProofEventKind.Enter) < leastSections && lasted < ProofCounts.MutualExclusion + Hang.Limit)))
         {
@@ -55,7 +55,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
                 await KillServerAsync(server);
         }
 
-        // Liveness: with the faults over, every contender of the fleet gets its turn.
+        // Liveness: after the faults end, every contender acquires the lock.
         TimeSpan quiet = BootClock.Now;
         await Eventually.HoldsAsync(() => EverybodyEnteredAfter(quiet, fleet), Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
 
@@ -73,13 +73,13 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// The proof can fail: the server is away for so long that the holder's token fires; the honest holder stops, the one that looks at
-    /// the clock only goes on while the next one is inside.
+    /// Shows that the test can fail. The server is down until the holder's lost token fires. A correct holder stops, and one that ignores
+    /// the token overlaps with the next holder.
     /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_outage_is_survived_by_an_honest_holder_and_a_dishonest_one_is_caught(bool ignoresToken)
+    public async Task An_outage_causes_an_overlap_only_if_the_holder_ignores_its_lost_token(bool ignoresToken)
     {
         await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
         FleetOptions options = Options(server) with
@@ -108,7 +108,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
     private async Task KillWorkerAsync(WorkerFleet fleet)
     {
-        // Half of the kills are aimed at whoever is inside, which is the harder case. While an outage is being sat out nobody is.
+        // Every other kill targets the current holder, which is the harder case. There may be no holder after an outage.
         int index = -1;
         TimeSpan begun = BootClock.Now;
         while (index < 0 && _killedWorkers % 2 == 0 && BootClock.Now - begun < SessionTimeout)
@@ -128,7 +128,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
     private async Task KillServerAsync(OwnServer server)
     {
-        // Every third outage is longer than a session without its server can be believed in, and meets somebody in a long stay.
+        // Every third outage is long enough for sessions to be presumed lost, and begins during a long section.
         bool isLong = _killedServers++ % 3 == 0;
         TimeSpan begun = BootClock.Now;
         while (isLong && !SomebodyStays() && BootClock.Now - begun < SessionTimeout * 3)

@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Proof 3, second part: processes that stand still (SIGSTOP) cannot let go of anything, so what is claimed is weaker and lies with the
-/// resource. What is claimed: <see cref="FencingHistory"/>.
+/// A paused process (SIGSTOP) cannot stop its work in time, so the guarantee is weaker and depends on the resource checking fencing tokens.
+/// <see cref="FencingHistory"/> defines it.
 /// </summary>
 public sealed class PauseTests
 {
@@ -22,7 +22,7 @@ public sealed class PauseTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_resource_that_compares_numbers_is_never_harmed_by_a_holder_that_was_paused()
+    public async Task A_resource_that_checks_fencing_tokens_rejects_a_paused_holders_stale_writes()
     {
         FencingHistory history = await RunAsync(ProofCounts.Pauses, fences: true);
 
@@ -39,9 +39,9 @@ public sealed class PauseTests
     }
 
     [Fact]
-    public async Task A_resource_that_does_not_compare_numbers_is_harmed_and_that_is_seen()
+    public async Task A_resource_that_ignores_fencing_tokens_is_detected_accepting_a_stale_write()
     {
-        // Whoever is caught between his last write and his leaving does no harm: once in some trials is enough.
+        // A holder paused after its last write does no harm, so one violation in several trials is enough.
         IReadOnlyList<string> violations = [];
         for (int trial = 1; trial <= 3 && !violations.Any(IsHarm); trial++)
             violations = (await RunAsync(pauses: 2, fences: false)).Violations();
@@ -105,7 +105,7 @@ public sealed class PauseTests
         {
             await Task.Delay(length, Cancellation);
 
-            // A rival may be held up by a busy machine, and without him nothing would have been to prevent.
+            // A busy machine can delay the next holder, and without its write there would be nothing to fence.
             if (isLong)
                 await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), Hang.Limit, excuse, Cancellation);
         }

@@ -2,12 +2,10 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>
-/// How much each proof does, in one place. <c>COORDINATION_PROOF</c> selects the column: see <see cref="ProofScale"/>.
-/// </summary>
+/// <summary>The workload of each test. <c>COORDINATION_PROOF</c> selects the scale: see <see cref="ProofScale"/>.</summary>
 internal static class ProofCounts
 {
-    /// <summary>Contenders per worker process; there are four of those.</summary>
+    /// <summary>Contenders per worker process.</summary>
     public const int ContendersPerWorker = 4;
 
     /// <summary>Worker processes.</summary>
@@ -19,19 +17,19 @@ internal static class ProofCounts
     /// <summary>Pauses of workers, every other one longer than the session timeout.</summary>
     public static int Pauses => ProofScale.Of(quick: 4, middle: 8, full: 110);
 
-    /// <summary>Every second pause is longer than the session; of so many of those the first look of the holder must have been seen.</summary>
+    /// <summary>The minimum number of holder checks that must be observed after pauses longer than the session timeout.</summary>
     public static int LooksAfterLongPauses => ProofScale.Of(quick: 1, middle: 1, full: 50);
 
     /// <summary>Connections black-holed, per server.</summary>
     public static int BlackHoles => ProofScale.Of(quick: 8, middle: 10, full: 200);
 
-    /// <summary>Black-holed connections under way at once.</summary>
+    /// <summary>Black-hole trials that run concurrently.</summary>
     public static int BlackHolesAtOnce => ProofScale.Of(quick: 8, middle: 10, full: 10);
 
-    /// <summary>Holders on the server that is cut off from its quorum, per kind of server and role.</summary>
+    /// <summary>Holders on the partitioned server, per kind of server and role.</summary>
     public static int CutOffHolders => ProofScale.Of(quick: 4, middle: 8, full: 25);
 
-    /// <summary>Sockets that never say a word.</summary>
+    /// <summary>Sockets that never send anything.</summary>
     public static int SilentSockets => ProofScale.Of(quick: 500, middle: 2_000, full: 10_000);
 
     /// <summary>Sessions that only ping.</summary>
@@ -40,7 +38,7 @@ internal static class ProofCounts
     /// <summary>Peers that send one byte a second, and never a whole handshake.</summary>
     public static int DrippingPeers => ProofScale.Of(quick: 200, middle: 1_000, full: 5_000);
 
-    /// <summary>Sessions that watch one znode, or that all come back at once.</summary>
+    /// <summary>Sessions that watch one znode, or that all reconnect at once.</summary>
     public static int StormSessions => ProofScale.Of(quick: 500, middle: 2_000, full: 15_000);
 
     /// <summary>Changes of the znode that all of them watch.</summary>
@@ -49,10 +47,10 @@ internal static class ProofCounts
     /// <summary>Peers of each of the other three kinds that send garbage.</summary>
     public static int GarbagePeers => ProofScale.Of(quick: 100, middle: 500, full: 1_000);
 
-    /// <summary>How often garbage and silence come; the memory must not grow from one time to the next.</summary>
+    /// <summary>Waves of garbage and silent connections. The server's memory must not grow from one wave to the next.</summary>
     public static int GarbageWaves => ProofScale.Of(quick: 1, middle: 2, full: 3);
 
-    /// <summary>Session timeout of the idle sessions in milliseconds; they ping three times in it.</summary>
+    /// <summary>The timeout of the idle sessions in milliseconds. They ping three times per timeout.</summary>
     public static int IdleSessionTimeout => ProofScale.Of(quick: 4_000, middle: 12_000, full: 12_000);
 
     /// <summary>How many pings of each idle session are answered before they end.</summary>

@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>What happens to all at once: a change that thousands watch, and the return of thousands of sessions.</summary>
+/// <summary>Events that affect all clients at once: a change that thousands watch, and thousands of sessions reconnecting.</summary>
 public sealed class StormTests
 {
     private const int SessionTimeout = 40_000;

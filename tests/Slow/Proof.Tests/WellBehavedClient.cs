@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// A client that does its work while others misbehave: creates, sets, reads and deletes a znode and follows another one, checks every
-/// answer and measures every operation. Any exception and any wrong answer ends it.
+/// A client that keeps working while others misbehave. It creates, sets, reads and deletes one znode and watches another, checks every
+/// response and measures every operation. An exception or a wrong response stops it.
 /// </summary>
 internal sealed class WellBehavedClient : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         _work = Task.Run(WorkAsync);
     }
 
-    /// <summary>Connects and begins.</summary>
+    /// <summary>Connects and starts the workload.</summary>
     public static async Task<WellBehavedClient> StartAsync(string server, CancellationToken cancellationToken)
     {
         CoordinationClient client = await Clients.ConnectAsync(server, TimeSpan.FromSeconds(10), cancellationToken);
@@ -41,13 +41,12 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         return new WellBehavedClient(client);
     }
 
-    /// <summary>Completes when it has been through its work so often that the server has seen every part of it.</summary>
+    /// <summary>Completes when the workload has run often enough to warm up the server.</summary>
     public async Task IsWarmAsync(CancellationToken cancellationToken) =>
         await (await Task.WhenAny(_isWarm.Task, _work).WaitAsync(Hang.Limit, cancellationToken));
 
-    /// <summary>Ends the work and says how it went.</summary>
-    /// <returns>Operations, and their latencies in milliseconds.</returns>
-    /// <exception cref="Exception">Whatever went wrong in between.</exception>
+    /// <summary>Stops the workload, and returns its latencies in milliseconds.</summary>
+    /// <exception cref="Exception">The first failure of the workload.</exception>
     public async Task<ClientFigures> StopAsync()
     {
         await _stopping.CancelAsync();
@@ -83,7 +82,7 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // Told to stop.
+            // The workload was stopped.
         }
     }
 
@@ -155,8 +154,8 @@ internal sealed class WellBehavedClient : IAsyncDisposable
 }
 
 /// <summary>What a well-behaved client measured.</summary>
-/// <param name="Operations">Requests.</param>
-/// <param name="Watches">From the start of a write to the sight of it in a stream.</param>
+/// <param name="Operations">The latency of requests.</param>
+/// <param name="Watches">The time from the start of a write until a stream delivers it.</param>
 internal sealed record ClientFigures(Summary Operations, Summary Watches)
 {
     public override string ToString() => $"operations {Operations}, watches {Watches}";

@@ -7,17 +7,17 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests.Deadline;
 
-/// <summary>What a holder's connection suffers, drawn before the trial.</summary>
-/// <param name="SessionTimeout">The holder's.</param>
-/// <param name="Phase">From the acquisition to the black hole.</param>
-/// <param name="Direction">What vanishes; null for everything.</param>
-/// <param name="DelayToServer">Latency before.</param>
-/// <param name="DelayToClient">Latency before.</param>
+/// <summary>The network fault of a trial, chosen at random in advance.</summary>
+/// <param name="SessionTimeout">The holder's session timeout.</param>
+/// <param name="Phase">The time from the acquisition to the black hole.</param>
+/// <param name="Direction">The direction that is blocked, or null for both.</param>
+/// <param name="DelayToServer">The latency towards the server before the black hole.</param>
+/// <param name="DelayToClient">The latency towards the client before the black hole.</param>
 /// <param name="IsTerm">Whether a leader's term is held instead of a lock.</param>
 internal sealed record DeadlinePlan(
     TimeSpan SessionTimeout, TimeSpan Phase, FrameDirection? Direction, TimeSpan DelayToServer, TimeSpan DelayToClient, bool IsTerm)
 {
-    /// <summary>Draws a plan. Phases cover more than one whole timeout, so every position within the heartbeat's cycle occurs.</summary>
+    /// <summary>Chooses a random plan. The phases span more than one timeout, so they cover every point of the heartbeat cycle.</summary>
     public static DeadlinePlan Draw(Random random, IReadOnlyList<TimeSpan> timeouts)
     {
         TimeSpan timeout = timeouts[random.Next(timeouts.Count)];
@@ -36,17 +36,18 @@ internal sealed record DeadlinePlan(
     }
 }
 
-/// <summary>What happened.</summary>
-/// <param name="Plan">What was done to the holder.</param>
-/// <param name="BlackHoled">When.</param>
-/// <param name="Fired">When the holder's lost token fired; null if it had not even two timeouts after the rival had acquired.</param>
-/// <param name="Acquired">When the rival had acquired.</param>
+/// <summary>The result of a trial.</summary>
+/// <param name="Plan">The fault that was injected.</param>
+/// <param name="BlackHoled">When the black hole began.</param>
+/// <param name="Fired">When the holder's lost token fired, or null if it had not fired two timeouts after the other client
+/// acquired.</param>
+/// <param name="Acquired">When the other client acquired.</param>
 internal sealed record DeadlineOutcome(DeadlinePlan Plan, TimeSpan BlackHoled, TimeSpan? Fired, TimeSpan Acquired)
 {
-    /// <summary>How long the token fired before the rival held; negative is a violation.</summary>
+    /// <summary>How long before the other client's acquisition the token fired. A negative value is a violation.</summary>
     public TimeSpan Lead => Fired is { } fired ? Acquired - fired : TimeSpan.MinValue;
 
-    /// <summary>Whether the token fired before the connection was touched: not unsafe, but a useless trial.</summary>
+    /// <summary>Whether the token fired before the black hole began. That is safe, but the trial shows nothing.</summary>
     public bool IsPremature => Fired < BlackHoled;
 
     public override string ToString() =>
@@ -55,12 +56,14 @@ internal sealed record DeadlineOutcome(DeadlinePlan Plan, TimeSpan BlackHoled, T
         + $" timeout {Plan.SessionTimeout.TotalMilliseconds:f0} ms, latency {Plan.DelayToServer.TotalMilliseconds:f0}/{Plan.DelayToClient.TotalMilliseconds:f0} ms";
 }
 
-/// <summary>A holder behind a proxy, a rival connected directly, a black hole between the holder and the server.</summary>
+/// <summary>
+/// One trial: a holder connected through a proxy, a directly connected waiter, and a black hole between holder and server.
+/// </summary>
 internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan plan)
 {
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>One trial with our client as the holder.</summary>
+    /// <summary>Runs the trial with the Coordination client as the holder.</summary>
     public async Task<DeadlineOutcome> RunAsync(CancellationToken cancellationToken)
     {
         await using FaultProxy proxy = FaultProxy.Start(server);
@@ -72,7 +75,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         return await RunAsync(holder, proxy, () => Task.Delay(plan.Phase, cancellationToken), cancellationToken);
     }
 
-    /// <summary>One trial with the holder that believes in its last answer, black-holed just after one.</summary>
+    /// <summary>Runs the trial with a <see cref="NaiveHolder"/>. The black hole begins just after it receives a response.</summary>
     public async Task<DeadlineOutcome> RunNaiveAsync(CancellationToken cancellationToken)
     {
         await using FaultProxy proxy = FaultProxy.Start(server);
@@ -89,7 +92,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         Task<TimeSpan> rival = AcquireAsync(rivalClient, cancellationToken);
         using (var queued = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
         {
-            // A rival whose holder has lost its session by then never stands behind anybody.
+            // If the holder has already lost its session, the waiter acquires at once and the queue never has two entries.
             await await Task.WhenAny(rival, AwaitQueueAsync(rivalClient, queued.Token));
             await queued.CancelAsync();
         }
@@ -111,7 +114,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
             throw new TimeoutException($"The rival has not acquired within {Hang.Limit}; token fired: {fired.Task.IsCompleted}; {plan}", e);
         }
 
-        // Too late is a violation; how much too late is worth knowing.
+        // A late token is already a violation. Waiting for it shows how late it was.
         await ((Task)fired.Task).WaitAsync(plan.SessionTimeout * 2, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         TimeSpan? firedAt = fired.Task.IsCompletedSuccessfully ? await fired.Task : null;
         proxy.Heal();
@@ -127,7 +130,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         return BootClock.Now;
     }
 
-    /// <summary>The rival must stand behind the holder before the connection is touched.</summary>
+    /// <summary>Waits until the waiter is queued after the holder, which must happen before the black hole begins.</summary>
     private async Task AwaitQueueAsync(CoordinationClient rival, CancellationToken cancellationToken)
     {
         await foreach (ChildrenView view in rival.WatchChildrenAsync(path, cancellationToken))

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests.Deadline;
 
 /// <summary>
-/// The planted defect: a holder that believes in its session for one timeout after the last answer it received, as clients commonly do.
-/// It stands in the queue of a lock under a contender's name, so that our lock waits behind it.
+/// A planted defect: a holder that trusts its session for one timeout after the last response, as many clients do. Its znode has a
+/// contender's name, so a Coordination lock waits for it.
 /// </summary>
 internal sealed class NaiveHolder : IFenced, IAsyncDisposable
 {
@@ -52,10 +52,10 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
     {
         while (await _answers.WaitAsync(0, cancellationToken))
         {
-            // Answers of the past.
+            // Discards earlier responses.
         }
 
-        // There is none if the session has ended already.
+        // No response arrives if the session has already ended.
         await await Task.WhenAny(_answers.WaitAsync(cancellationToken), _life);
     }
 
@@ -83,7 +83,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
         }
         catch (Exception exception) when (IsEnd(exception))
         {
-            // Over.
+            // The holder was disposed or its connection ended.
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
         }
         catch (Exception exception) when (IsEnd(exception))
         {
-            // Over.
+            // The holder was disposed or its connection ended.
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Over.
+            // The holder was disposed.
         }
     }
 

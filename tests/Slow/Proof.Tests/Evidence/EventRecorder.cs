@@ -6,8 +6,8 @@ using Coordination.Proof.Worker.Evidence;
 namespace Coordination.Proof.Tests.Evidence;
 
 /// <summary>
-/// Keeps what the witnesses report. It lives in a process that is neither killed nor stopped; the end of a witness's connection is the
-/// kernel's word that the process is gone, and is recorded as such.
+/// Records the events that worker processes report. It runs in the test process, which is never killed or paused. When a worker's
+/// connection closes, the worker has exited, and that is recorded too.
 /// </summary>
 internal sealed class EventRecorder : IAsyncDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class EventRecorder : IAsyncDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>Everything so far, in the order of arrival.</summary>
+    /// <summary>All events so far, in order of arrival.</summary>
     public IReadOnlyList<ProofEvent> Events
     {
         get
@@ -35,7 +35,7 @@ internal sealed class EventRecorder : IAsyncDisposable
         }
     }
 
-    /// <summary>The report of whoever is inside the section now; null if nobody is.</summary>
+    /// <summary>The enter event of the current holder, or null if the section is empty.</summary>
     public ProofEvent? Inside
     {
         get
@@ -55,21 +55,21 @@ internal sealed class EventRecorder : IAsyncDisposable
             return _events.Exists(fact => fact.Kind == ProofEventKind.Leave && string.Equals(fact.Section, section, StringComparison.Ordinal));
     }
 
-    /// <summary>Whether the resource has carried out an operation of a later hold than that of a section.</summary>
+    /// <summary>Whether the resource has accepted an operation with a higher fencing token than that of a section.</summary>
     public bool WasOvertaken(ProofEvent section)
     {
         lock (_gate)
             return _events.Exists(fact => fact.Kind == ProofEventKind.Accepted && fact.FencingToken > section.FencingToken);
     }
 
-    /// <summary>Whether a process that is gone had entered a section and never left it.</summary>
+    /// <summary>Whether an exited process entered a section and never left it.</summary>
     public bool DiedInside(int process)
     {
         lock (_gate)
             return _events.FindLast(fact => fact.Process == process && fact.Kind is ProofEventKind.Enter or ProofEventKind.Leave)?.Kind == ProofEventKind.Enter;
     }
 
-    /// <summary>How many events of a kind have come.</summary>
+    /// <summary>Returns the number of events of a kind.</summary>
     public int Count(ProofEventKind kind)
     {
         lock (_gate)
@@ -92,13 +92,13 @@ internal sealed class EventRecorder : IAsyncDisposable
             {
                 TcpClient witness = await _listener.AcceptTcpClientAsync(_stopping.Token);
 
-                // A thread of its own: a late look at the end of a connection would let a dead process seem to live on.
+                // Uses a dedicated thread, because noticing a closed connection late would make a dead process appear alive.
                 new Thread(() => Listen(witness)) { IsBackground = true }.Start();
             }
         }
         catch (Exception exception) when (exception is OperationCanceledException or SocketException or ObjectDisposedException)
         {
-            // The proof is over.
+            // The recorder was disposed.
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class EventRecorder : IAsyncDisposable
         }
         catch (Exception exception) when (exception is IOException or System.Text.Json.JsonException)
         {
-            // Killed, perhaps in the middle of a line.
+            // The worker was killed, possibly in the middle of a line.
         }
 
         Add(new ProofEvent { Kind = ProofEventKind.Gone, At = BootClock.Now, Process = process });

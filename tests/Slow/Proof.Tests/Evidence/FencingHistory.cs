@@ -2,41 +2,40 @@ using Coordination.Proof.Worker.Evidence;
 
 namespace Coordination.Proof.Tests.Evidence;
 
-/// <summary>One pause of a process, by the clock of the one that stopped it: nothing of it ran between the two instants.</summary>
-/// <param name="Process">The process.</param>
-/// <param name="Stopped">After all its threads were seen to stand still.</param>
-/// <param name="Resumed">Before it was told to go on.</param>
+/// <summary>One pause of a process, timed by the test. The process did not run between the two instants.</summary>
+/// <param name="Process">The process ID.</param>
+/// <param name="Stopped">An instant after all its threads were seen to be stopped.</param>
+/// <param name="Resumed">An instant before it was resumed.</param>
 internal sealed record ProcessPause(int Process, TimeSpan Stopped, TimeSpan Resumed)
 {
     public TimeSpan Length => Resumed - Stopped;
 }
 
-/// <summary>What fencing means here, judged from the resource's reports, the holders' looks and the pauses.</summary>
+/// <summary>Checks the fencing guarantees against the resource's reports, the holders' checks and the pauses.</summary>
 /// <param name="events">All events in the order of their arrival; the resource's arrive in its own order.</param>
 /// <param name="pauses">All pauses.</param>
 /// <param name="sessionTimeout">A holder paused for longer has lost its session.</param>
 internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnlyList<ProcessPause> pauses, TimeSpan sessionTimeout)
 {
-    /// <summary>Operations that the resource carried out.</summary>
+    /// <summary>Operations that the resource accepted.</summary>
     public IReadOnlyList<ProofEvent> Accepted { get; } = [.. events.Where(fact => fact.Kind == ProofEventKind.Accepted)];
 
-    /// <summary>Operations that the resource refused.</summary>
+    /// <summary>Operations that the resource rejected.</summary>
     public IReadOnlyList<ProofEvent> Refused { get; } = [.. events.Where(fact => fact.Kind == ProofEventKind.Refused)];
 
-    /// <summary>The first look of each section after each long pause that fell into it.</summary>
+    /// <summary>Each holder's first check after a pause that was longer than the session timeout.</summary>
     public IReadOnlyList<ProofEvent> LooksAfterLongPauses { get; } =
     [
         .. pauses.Where(pause => pause.Length > sessionTimeout).SelectMany(pause => FirstLooksAfter(events, pause)),
     ];
 
-    /// <summary>The same for pauses shorter than the session timeout.</summary>
+    /// <summary>Each holder's first check after a pause that was no longer than the session timeout.</summary>
     public IReadOnlyList<ProofEvent> LooksAfterShortPauses { get; } =
     [
         .. pauses.Where(pause => pause.Length <= sessionTimeout).SelectMany(pause => FirstLooksAfter(events, pause)),
     ];
 
-    /// <summary>Says what is wrong.</summary>
-    /// <returns>One sentence per violation.</returns>
+    /// <summary>Returns a description of each violation.</summary>
     public IReadOnlyList<string> Violations() => [.. OrderViolations(), .. RefusalViolations(), .. LookViolations()];
 
     private IEnumerable<string> OrderViolations()
@@ -76,7 +75,7 @@ internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnly
                 yield return $"{fact.Section} was confirmed after a pause longer than its session";
         }
 
-        // Nor may a guarded transaction be committed for a holder that knows of its loss or that the resource has seen overtaken.
+        // A guarded transaction must not commit if the holder knew of its loss, or if the resource had already rejected it.
         ILookup<string, ProofEvent> refusals = Refused.ToLookup(fact => fact.Section, StringComparer.Ordinal);
         foreach (ProofEvent fact in events.Where(fact => fact.Kind == ProofEventKind.Look && fact.Look!.GuardedWriteDone))
         {

@@ -2,29 +2,28 @@ using Coordination.Proof.Worker.Evidence;
 
 namespace Coordination.Proof.Tests.Evidence;
 
-/// <summary>One stay in the guarded section.</summary>
-/// <param name="Name">Names it.</param>
-/// <param name="Process">The process.</param>
-/// <param name="Contender">Which contender of that process.</param>
-/// <param name="FencingToken">The hold's number.</param>
+/// <summary>One execution of the critical section.</summary>
+/// <param name="Name">Its unique name.</param>
+/// <param name="Process">The process ID.</param>
+/// <param name="Contender">The contender's number within that process.</param>
+/// <param name="FencingToken">The lock's fencing token.</param>
 /// <param name="Begin">The instant after the lock was acquired.</param>
 /// <param name="End">The instant after the last step in the section, or the death of the process.</param>
-/// <param name="Lost">Whether the lost token fired during the stay.</param>
+/// <param name="Lost">Whether the lost token fired during the section.</param>
 internal sealed record GuardedSection(
     string Name, int Process, int Contender, long FencingToken, TimeSpan Begin, TimeSpan End, bool Lost);
 
 /// <summary>
-/// What mutual exclusion means here. A section begins at the instant that its holder takes right after the lock was acquired, and ends
-/// at the instant that the holder takes after its last step: because the stay was over, or because the lost token made it stop. The
-/// token's own instant is not used to shorten a section: a holder that goes on after it is caught. A process that dies inside
-/// a section ends it by its death. Two sections must not overlap, and fencing numbers must grow in the order in which sections begin.
+/// Checks mutual exclusion: sections must not overlap, and their fencing tokens must increase in the order in which they begin. A section
+/// begins when its holder has acquired the lock. It ends after the holder's last step, or when the holder's process dies. The lost token
+/// does not end a section, so a holder that ignores the token is detected.
 /// </summary>
 internal static class SectionHistory
 {
-    /// <summary>Puts sections together from what the witnesses reported.</summary>
+    /// <summary>Builds the sections from the reported events.</summary>
     /// <param name="events">All events.</param>
-    /// <param name="end">The end of the proof, for sections that are still open.</param>
-    /// <returns>The sections in the order of their beginnings.</returns>
+    /// <param name="end">The end of the test, which ends sections that are still open.</param>
+    /// <returns>The sections, ordered by their start.</returns>
     public static IReadOnlyList<GuardedSection> Sections(IReadOnlyList<ProofEvent> events, TimeSpan end)
     {
         Dictionary<string, TimeSpan> left = Instants(events, ProofEventKind.Leave, fact => fact.Section);
@@ -45,9 +44,7 @@ internal static class SectionHistory
         ];
     }
 
-    /// <summary>Says what is wrong with a history.</summary>
-    /// <param name="sections">In the order of their beginnings.</param>
-    /// <returns>One sentence per violation.</returns>
+    /// <summary>Returns a description of each violation in sections that are ordered by their start.</summary>
     public static IReadOnlyList<string> Violations(IReadOnlyList<GuardedSection> sections)
     {
         List<string> violations = [];
@@ -65,7 +62,7 @@ internal static class SectionHistory
             if (section.FencingToken <= highest)
                 violations.Add($"{section.Name} was granted number {section.FencingToken} after {highest}");
 
-            // Only the section that ends last can overlap with later ones, whatever lies between.
+            // A later section that overlaps any earlier one also overlaps the one that ends last.
             if (latest is null || section.End > latest.End)
                 latest = section;
             highest = Math.Max(highest, section.FencingToken);

@@ -2,7 +2,7 @@ using Coordination.Proof.Worker.Evidence;
 
 namespace Coordination.Proof.Tests.Evidence;
 
-/// <summary>The judge of mutual exclusion, given histories whose verdict is known.</summary>
+/// <summary>Tests the mutual exclusion checker with histories whose result is known.</summary>
 public sealed class SectionHistoryTests
 {
     private static readonly TimeSpan End = TimeSpan.FromSeconds(100);
@@ -10,7 +10,7 @@ public sealed class SectionHistoryTests
     private readonly List<ProofEvent> _events = [];
 
     [Fact]
-    public void Sections_one_after_the_other_are_no_violation()
+    public void Consecutive_sections_are_not_a_violation()
     {
         Add(ProofEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(ProofEventKind.Leave, 2, "a", token: 5, process: 1);
@@ -20,7 +20,7 @@ public sealed class SectionHistoryTests
     }
 
     [Fact]
-    public void A_section_inside_another_is_a_violation_even_with_one_between()
+    public void Each_section_that_starts_inside_a_longer_one_is_a_violation()
     {
         Add(ProofEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(ProofEventKind.Enter, 2, "b", token: 6, process: 2);
@@ -45,7 +45,7 @@ public sealed class SectionHistoryTests
     }
 
     [Fact]
-    public void A_number_that_does_not_grow_is_a_violation()
+    public void A_fencing_token_that_does_not_increase_is_a_violation()
     {
         Add(ProofEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(ProofEventKind.Leave, 2, "a", token: 5, process: 1);

@@ -5,23 +5,23 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests.Processes;
 
-/// <summary>How the processes of a fleet compete.</summary>
+/// <summary>The options of a <see cref="WorkerFleet"/>.</summary>
 internal sealed record FleetOptions
 {
     public required string Server { get; init; }
 
     public required TimeSpan SessionTimeout { get; init; }
 
-    /// <summary>How long the long stays in the section last.</summary>
+    /// <summary>The duration of a long section.</summary>
     public required TimeSpan Linger { get; init; }
 
-    /// <summary>One in so many stays is a long one.</summary>
+    /// <summary>One in this many sections is long.</summary>
     public int LingersOneIn { get; init; } = 20;
 
     /// <summary>The port of the guarded resource; null if sections only take time.</summary>
     public int? Resource { get; init; }
 
-    /// <summary>The planted defect: holders look at the clock only.</summary>
+    /// <summary>A planted defect: holders ignore the lost token.</summary>
     public bool IgnoresToken { get; init; }
 
     public int Workers { get; init; } = ProofCounts.Workers;
@@ -71,15 +71,15 @@ internal sealed class WorkerFleet : IAsyncDisposable
     /// <summary>The worker with a process id; null if it is none of these.</summary>
     public WorkerProcess? Find(int? process) => Array.Find(_workers, worker => worker.Process.Id == process);
 
-    /// <summary>The place of the worker with a process id; -1 if it is none of these.</summary>
+    /// <summary>The index of the worker with a process id, or -1 if there is none.</summary>
     public int IndexOf(int process) => Array.FindIndex(_workers, worker => worker.Process.Id == process);
 
-    /// <summary>What workers that ended by themselves had to say; empty if none did.</summary>
+    /// <summary>Returns the output of the workers that exited by themselves, or an empty string if none did.</summary>
     public string Obituaries() => string.Concat(_workers
         .Where(worker => worker.Process.HasExited)
         .Select(worker => $"worker {worker.Process.Id} ended with {worker.Process.ExitCode}:\n{worker.Process.Output}\n{worker.Process.Error}\n"));
 
-    /// <summary>What there is to say about the fleet when a proof stands still.</summary>
+    /// <summary>Describes the workers and the latest events, for the failure message of a stalled test.</summary>
     public string Describe(EventRecorder recorder)
     {
         TimeSpan now = BootClock.Now;

@@ -21,11 +21,12 @@ internal sealed class WorkerProcess : IAsyncDisposable
         return new WorkerProcess(RunningProcess.Start("dotnet", [program, role, .. settings]));
     }
 
-    /// <summary>Stops the process in its tracks (SIGSTOP), lets it stand, and lets it go on.</summary>
-    /// <param name="stand">Ends when it may go on.</param>
-    /// <param name="worthwhile">Asked while it stands still: whether it was caught where it should be; if not, it goes on at once.</param>
-    /// <param name="cancellationToken">Ends the pause before it has begun.</param>
-    /// <returns>The pause as it was; null if it was not worthwhile.</returns>
+    /// <summary>Pauses the process (SIGSTOP), waits, and resumes it.</summary>
+    /// <param name="stand">Completes when the process may resume.</param>
+    /// <param name="worthwhile">Called during the pause. If it returns false, the process was paused at the wrong point and resumes at
+    /// once.</param>
+    /// <param name="cancellationToken">Cancels the wait for the process to stop.</param>
+    /// <returns>The pause, or null if <paramref name="worthwhile"/> returned false.</returns>
     public async Task<ProcessPause?> PauseAsync(Func<Task> stand, Func<bool> worthwhile, CancellationToken cancellationToken)
     {
         Process.Signal(PosixSignalNumber.Stop);
@@ -35,7 +36,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
                 await Task.Delay(1, cancellationToken);
             TimeSpan stopped = BootClock.Now;
 
-            // What it said before it stopped has reached this process; give the recorder's thread time to note it.
+            // Events sent before the pause have reached this process. Give the recorder's thread time to record them.
             await Task.Delay(NotingTime, cancellationToken);
             if (!worthwhile())
                 return null;
