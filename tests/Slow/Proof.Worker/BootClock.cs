@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Coordination.Proof.Worker;
 
 /// <summary>
-/// The kernel's <c>CLOCK_BOOTTIME</c>: one clock for all processes of the machine, which no step of the wall clock and no pause of a
-/// process disturbs. Read here and not through the product, whose use of it is under proof.
+/// The kernel's <c>CLOCK_BOOTTIME</c>, which all processes share and which is unaffected by wall-clock changes and process pauses. It is
+/// read directly, because the product's own use of this clock is under test.
 /// </summary>
 internal static partial class BootClock
 {

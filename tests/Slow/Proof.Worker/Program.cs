@@ -5,8 +5,8 @@ using Coordination.Proof.Worker.Visitors;
 namespace Coordination.Proof.Worker;
 
 /// <summary>
-/// The processes that a proof kills, stops or lets loose on the server. The first argument is the role, the others are its settings as
-/// <c>name=value</c>. A worker ends when its standard input does, so that none survives the test that started it.
+/// The worker processes that tests kill, pause or use to load the server. The first argument is the role, and the others are settings as
+/// <c>name=value</c>. A worker exits when its standard input closes, so that it cannot outlive its test.
 /// </summary>
 internal static class Program
 {
@@ -43,7 +43,7 @@ internal static class Program
         {
             while (Console.In.ReadLine() is not null)
             {
-                // Nothing is ever said; only the end matters.
+                // Only the end of the input matters.
             }
 
             try
@@ -52,7 +52,7 @@ internal static class Program
             }
             catch (ObjectDisposedException)
             {
-                // The role came to its own end first.
+                // The role has already finished.
             }
         })
         {

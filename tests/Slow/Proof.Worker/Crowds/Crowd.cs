@@ -4,12 +4,12 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Opens many connections at a pace that a listener's backlog bears, lets each misbehave, and counts how they end.</summary>
+/// <summary>Opens many connections without overflowing the listener's backlog, makes each misbehave, and counts how they end.</summary>
 internal sealed class Crowd(string kind, IPEndPoint server, int count) : IDisposable
 {
     private const int OpeningAtOnce = 128;
 
-    /// <summary>The longest that a peer waits for the server to end it; half as much again as the server should need.</summary>
+    /// <summary>How long a connection waits for the server to close it. This is well above the time that the server should need.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);
 
     private readonly SemaphoreSlim _opening = new(OpeningAtOnce, OpeningAtOnce);
@@ -17,12 +17,12 @@ internal sealed class Crowd(string kind, IPEndPoint server, int count) : IDispos
     private int _opened;
     private int _unopened;
 
-    /// <summary>Runs the crowd to its end and prints what became of it.</summary>
-    /// <param name="kind">As the report calls it.</param>
-    /// <param name="server">Where to.</param>
-    /// <param name="count">How many.</param>
-    /// <param name="misbehave">Given the socket and the peer's number, what it does; the wait for the end comes afterwards.</param>
-    /// <param name="stop">Ends everything.</param>
+    /// <summary>Runs all connections until they end, and prints a report.</summary>
+    /// <param name="kind">The name in the report.</param>
+    /// <param name="server">The server's endpoint.</param>
+    /// <param name="count">The number of connections.</param>
+    /// <param name="misbehave">Acts on one socket, given its number. The crowd then waits for the server to close it.</param>
+    /// <param name="stop">Cancels the run.</param>
     public static async Task RunAsync(
         string kind, IPEndPoint server, int count, Func<Socket, int, CancellationToken, Task> misbehave, CancellationToken stop)
     {
@@ -45,7 +45,7 @@ internal sealed class Crowd(string kind, IPEndPoint server, int count) : IDispos
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await _opening.WaitAsync(stop);
 
-        // Not when the connection stands: a crowd keeps its own process so busy that it may hear of that a second late.
+        // Taken before connecting, because this busy process may notice the established connection a second late.
         TimeSpan born = BootClock.Now;
         try
         {
@@ -98,12 +98,12 @@ internal sealed class Crowd(string kind, IPEndPoint server, int count) : IDispos
         {
             while (await socket.ReceiveAsync(buffer, cancellationToken) > 0)
             {
-                // Whatever the server says to such a peer, only the end counts.
+                // Discards the server's responses. Only the close matters.
             }
         }
         catch (SocketException)
         {
-            // A reset is an end.
+            // A reset counts as a close.
         }
     }
 }

@@ -2,21 +2,21 @@ using System.Text.Json;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>What became of a crowd of connections.</summary>
-/// <param name="Kind">What they did.</param>
-/// <param name="Opened">How many were established.</param>
-/// <param name="Unopened">How many were not: refused, or no room.</param>
-/// <param name="EndedByServer">How many the server ended.</param>
-/// <param name="Shortest">The shortest life of those.</param>
-/// <param name="Median">The median life.</param>
-/// <param name="Longest">The longest life.</param>
+/// <summary>The result of a group of misbehaving connections.</summary>
+/// <param name="Kind">The kind of misbehavior.</param>
+/// <param name="Opened">The number of established connections.</param>
+/// <param name="Unopened">The number of connections that could not be established.</param>
+/// <param name="EndedByServer">The number of connections that the server closed.</param>
+/// <param name="Shortest">The shortest lifetime of a connection that the server closed.</param>
+/// <param name="Median">The median lifetime.</param>
+/// <param name="Longest">The longest lifetime.</param>
 internal sealed record CrowdReport(
     string Kind, int Opened, int Unopened, int EndedByServer, TimeSpan Shortest, TimeSpan Median, TimeSpan Longest)
 {
-    /// <summary>What a line of output that holds a report starts with.</summary>
+    /// <summary>The prefix of an output line that contains a report.</summary>
     public const string Prefix = "crowd ";
 
-    /// <summary>How many were still open when the crowd gave up waiting.</summary>
+    /// <summary>The number of connections that were still open at the timeout.</summary>
     public int Left => Opened - EndedByServer;
 
     public string ToLine() => Prefix + JsonSerializer.Serialize(this);

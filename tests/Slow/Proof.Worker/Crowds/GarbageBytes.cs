@@ -4,8 +4,8 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Makes bytes that no client sends, reproducibly.</summary>
-/// <param name="seed">Chooses all of them.</param>
+/// <summary>Generates invalid protocol input, reproducibly.</summary>
+/// <param name="seed">The random seed that determines all bytes.</param>
 /// <param name="maxFrame">The server's <c>jute.maxbuffer</c>.</param>
 internal sealed class GarbageBytes(int seed, int maxFrame)
 {
@@ -20,7 +20,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
         return noise;
     }
 
-    /// <summary>A length that promises too much or makes no sense: of the first frame, of a later frame, or of a field inside one.</summary>
+    /// <summary>An excessive or invalid length in the first frame, in a later frame, or in a field of a frame.</summary>
     public ReadOnlyMemory<byte> Bomb(int number) => (number % 16) switch
     {
         0 => Integers(int.MaxValue),
@@ -41,7 +41,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
         _ => AfterHandshake(Integers(16, 1, (int)OpCode.Create, 0, -3)),
     };
 
-    /// <summary>A first frame that rests in its middle.</summary>
+    /// <summary>A handshake frame that stops partway.</summary>
     public ReadOnlyMemory<byte> HalfFrame(int number)
     {
         byte[] handshake = Handshake().ToArray();
@@ -49,7 +49,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
         return handshake.AsMemory(0, cut);
     }
 
-    /// <summary>A handshake as any client sends it.</summary>
+    /// <summary>A valid handshake.</summary>
     public ReadOnlyMemory<byte> Handshake()
     {
         using var buffer = new FrameBuffer();

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Four crowds at once that send what no client sends. The same seed sends the same bytes.</summary>
+/// <summary>Four concurrent groups of connections that send invalid input. The same seed sends the same bytes.</summary>
 internal static class GarbagePeers
 {
     public static Task RunAsync(Settings settings, CancellationToken stop)
@@ -27,7 +27,7 @@ internal static class GarbagePeers
         }
         catch (SocketException)
         {
-            // Cut off in the middle, as hoped.
+            // The server closed the connection during the send, as expected.
         }
     }
 

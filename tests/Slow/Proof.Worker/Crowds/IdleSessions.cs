@@ -5,10 +5,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Sessions that do nothing but ping. Says <see cref="ReadyLine"/> when all are open, and pings until it is killed.</summary>
+/// <summary>Sessions that only ping. The process prints <see cref="ReadyLine"/> when all are open, and pings until it is killed.</summary>
 internal static class IdleSessions
 {
-    /// <summary>What a line of output says when all sessions are open.</summary>
+    /// <summary>The line printed when all sessions are open.</summary>
     public const string ReadyLine = "ready";
 
     private const int OpeningAtOnce = 64;
@@ -51,7 +51,7 @@ internal static class IdleSessions
 
         public bool IsAlive { get; private set; }
 
-        /// <summary>A reply to a ping is a header of 16 bytes behind a length of 4.</summary>
+        /// <summary>Each ping reply is a 4-byte length prefix and a 16-byte header.</summary>
         public long Replies => Interlocked.Read(ref _received) / 20;
 
         public async Task OpenAsync(IPEndPoint server, int timeout, CancellationToken cancellationToken)
@@ -112,7 +112,7 @@ internal static class IdleSessions
             }
             catch (SocketException)
             {
-                // Reset: the session's connection is gone all the same.
+                // A reset also ends the session's connection.
             }
 
             IsAlive = false;

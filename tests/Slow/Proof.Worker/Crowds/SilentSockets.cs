@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Connections that never say a word.</summary>
+/// <summary>Connections that never send anything.</summary>
 internal static class SilentSockets
 {
     public static Task RunAsync(Settings settings, CancellationToken stop) =>

@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>A session over a plain socket that counts the events it is sent, and comes back when its connection ends.</summary>
+/// <summary>A session over a plain socket that waits for notifications and can reconnect.</summary>
 internal sealed class StormSession : IDisposable
 {
     private readonly byte[] _buffer = new byte[512];
@@ -13,7 +13,7 @@ internal sealed class StormSession : IDisposable
     private long _id;
     private byte[] _password = new byte[16];
 
-    /// <summary>Opens a session, or comes back into the one that was.</summary>
+    /// <summary>Opens a session, or resumes the previous one.</summary>
     /// <returns>False if the server no longer knows it.</returns>
     public async Task<bool> ConnectAsync(IPEndPoint server, int timeout, CancellationToken cancellationToken)
     {
@@ -26,7 +26,7 @@ internal sealed class StormSession : IDisposable
         return response.SessionId != 0;
     }
 
-    /// <summary>Leaves a watch that stays.</summary>
+    /// <summary>Sets a persistent watch.</summary>
     public async Task WatchAsync(string path, CancellationToken cancellationToken)
     {
         using var buffer = new FrameBuffer();
@@ -45,19 +45,19 @@ internal sealed class StormSession : IDisposable
     /// <summary>Waits for one event.</summary>
     public async Task NextEventAsync(CancellationToken cancellationToken) => await ReadFrameAsync(cancellationToken);
 
-    /// <summary>Waits until the connection ends, whatever comes before.</summary>
+    /// <summary>Waits until the connection is closed.</summary>
     public async Task EndAsync(CancellationToken cancellationToken)
     {
         try
         {
             while (await _socket.ReceiveAsync(_buffer, cancellationToken) > 0)
             {
-                // Only the end counts.
+                // Discards the data. Only the close matters.
             }
         }
         catch (SocketException)
         {
-            // A reset is an end.
+            // A reset counts as a close.
         }
     }
 

@@ -3,21 +3,26 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Crowds of sessions to which something happens at once: a change that all of them watch, or the end of the server.</summary>
+/// <summary>Many sessions that are affected by one event: a change that they all watch, or a server restart.</summary>
 internal static class Storms
 {
-    /// <summary>What a line says when all sessions are there.</summary>
+    /// <summary>The line printed when all sessions are open.</summary>
     public const string ReadyLine = "ready";
 
-    /// <summary>What a line begins with when everybody has heard of a change; the time of the last event follows, as ticks of the boot clock.</summary>
+    /// <summary>
+    /// The prefix of the line printed when all sessions have received a change. The boot clock's ticks at the last notification follow.
+    /// </summary>
     public const string DeliveredPrefix = "delivered ";
 
-    /// <summary>What a line begins with when everybody is back: how many are, how many were lost, and the ticks of the last one's return.</summary>
+    /// <summary>
+    /// The prefix of the line printed when all sessions have reconnected. It is followed by the number resumed, the number lost, and the
+    /// boot clock's ticks at the last reconnect.
+    /// </summary>
     public const string ReturnedPrefix = "returned ";
 
     private const int OpeningAtOnce = 64;
 
-    /// <summary>Everybody watches one znode.</summary>
+    /// <summary>Makes all sessions watch one znode.</summary>
     public static async Task WatchAsync(Settings settings, CancellationToken stop)
     {
         StormSession[] sessions = await OpenAsync(settings, stop);
@@ -30,7 +35,7 @@ internal static class Storms
         }
     }
 
-    /// <summary>Everybody comes back as soon as the server that went is there again, all at once and without any politeness.</summary>
+    /// <summary>Reconnects all sessions at once, without backoff, as soon as the server has restarted.</summary>
     public static async Task ReturnAsync(Settings settings, CancellationToken stop)
     {
         StormSession[] sessions = await OpenAsync(settings, stop);
@@ -82,7 +87,7 @@ internal static class Storms
             }
             catch (Exception e) when (e is SocketException or EndOfStreamException)
             {
-                // Pushed out of a full queue: once more.
+                // The listener's backlog was full. Retry.
                 await Task.Delay(50, stop);
             }
         }

@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace Coordination.Proof.Worker.Evidence;
 
-/// <summary>What a witness reports.</summary>
+/// <summary>The kinds of event that a worker reports.</summary>
 internal enum ProofEventKind
 {
-    /// <summary>A process introduces itself; the first event of its connection.</summary>
+    /// <summary>The first event of a process's connection.</summary>
     Hello,
 
     /// <summary>The instant after a lock was acquired, before anything was done under it.</summary>
@@ -14,34 +14,34 @@ internal enum ProofEventKind
     /// <summary>The instant after the last thing was done under the lock, before it is released.</summary>
     Leave,
 
-    /// <summary>The hold's lost token fired.</summary>
+    /// <summary>The handle's lost token fired.</summary>
     Lost,
 
-    /// <summary>A holder looked at its hold after a gap, or found it lost.</summary>
+    /// <summary>A holder checked its handle after a delay, or found it lost.</summary>
     Look,
 
-    /// <summary>The guarded resource carried an operation out.</summary>
+    /// <summary>The guarded resource accepted an operation.</summary>
     Accepted,
 
-    /// <summary>The guarded resource refused an operation.</summary>
+    /// <summary>The guarded resource rejected an operation.</summary>
     Refused,
 
-    /// <summary>An acquire failed; harmless while servers are being killed.</summary>
+    /// <summary>An acquisition failed, which is expected while servers are being killed.</summary>
     Failed,
 
-    /// <summary>The process is gone: its connection to the recorder ended. Made by the recorder.</summary>
+    /// <summary>The process exited. The recorder creates this event when the process's connection closes.</summary>
     Gone,
 }
 
-/// <summary>What a holder saw when it looked at its hold.</summary>
-/// <param name="Before">The instant before the look.</param>
-/// <param name="SafeFor">What the hold promised.</param>
+/// <summary>The result of a holder's check of its lock handle.</summary>
+/// <param name="Before">The instant before the check.</param>
+/// <param name="SafeFor">The handle's remaining safe time.</param>
 /// <param name="TokenFired">Whether its lost token had fired.</param>
-/// <param name="Confirmed">What <c>ConfirmAsync</c>, asked next, said.</param>
-/// <param name="GuardedWriteDone">Whether a transaction guarded by the hold, tried next, was committed.</param>
+/// <param name="Confirmed">The result of the <c>ConfirmAsync</c> call that followed.</param>
+/// <param name="GuardedWriteDone">Whether the guarded transaction that followed was committed.</param>
 internal sealed record HoldLook(TimeSpan Before, TimeSpan SafeFor, bool TokenFired, bool Confirmed, bool GuardedWriteDone);
 
-/// <summary>One piece of evidence. All instants are <see cref="BootClock"/>'s.</summary>
+/// <summary>One reported event. All instants come from <see cref="BootClock"/>.</summary>
 internal sealed record ProofEvent
 {
     public required ProofEventKind Kind { get; init; }
@@ -51,23 +51,23 @@ internal sealed record ProofEvent
     /// <summary>The process that reports; the resource reports under its own id.</summary>
     public int Process { get; init; }
 
-    /// <summary>Names one stay in the guarded section, over all processes.</summary>
+    /// <summary>Identifies one execution of the critical section across all processes.</summary>
     public string Section { get; init; } = "";
 
-    /// <summary>Which of the process's contenders.</summary>
+    /// <summary>The contender's number within its process.</summary>
     public int Contender { get; init; }
 
     public long FencingToken { get; init; }
 
     public HoldLook? Look { get; init; }
 
-    /// <summary>Resource: the highest number seen before this operation.</summary>
+    /// <summary>For the resource's events: the highest fencing token seen before this operation.</summary>
     public long HighestToken { get; init; }
 
-    /// <summary>Resource, for a refusal: whether the server still knew the holder's session when asked right after.</summary>
+    /// <summary>For a rejection: whether the holder's session still existed on the server immediately afterwards.</summary>
     public bool SessionAlive { get; init; }
 
-    /// <summary>What failed.</summary>
+    /// <summary>The failure message.</summary>
     public string Text { get; init; } = "";
 
     public string ToLine() => JsonSerializer.Serialize(this);

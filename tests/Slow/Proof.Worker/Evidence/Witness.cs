@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Coordination.Proof.Worker.Evidence;
 
 /// <summary>
-/// Reports to the recorder, which is another process. What has been handed to the kernel arrives even if this process is killed next;
-/// <see cref="EnterAsync"/> waits until the recorder has it, so that nothing is ever done in a section nobody knows of.
+/// Reports events to the recorder in the test process. Data passed to the kernel arrives even if this process is then killed.
+/// <see cref="EnterAsync"/> waits for an acknowledgement, so that no work happens in an unrecorded section.
 /// </summary>
 internal sealed class Witness : IDisposable
 {

@@ -4,16 +4,16 @@ using Coordination.Recipes;
 
 namespace Coordination.Proof.Worker.Holders;
 
-/// <summary>What is done while a lock is held.</summary>
+/// <summary>The work that is done while a lock is held.</summary>
 internal interface ISection
 {
-    /// <summary>Does it, and reports enter and leave.</summary>
+    /// <summary>Does the work, and reports entering and leaving the section.</summary>
     /// <param name="hold">The lock.</param>
-    /// <param name="enter">The report of the instant the lock was acquired.</param>
+    /// <param name="enter">The event for the instant at which the lock was acquired.</param>
     Task RunAsync(IDistributedLockHandle hold, ProofEvent enter);
 }
 
-/// <summary>Takes one lock again and again.</summary>
+/// <summary>Acquires one lock repeatedly.</summary>
 internal sealed class Contender(ICoordinationClient client, string path, int number, ISection section, Witness witness)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(50);

@@ -3,7 +3,7 @@ using Coordination.Proof.Worker.Evidence;
 
 namespace Coordination.Proof.Worker.Holders;
 
-/// <summary>A process with several contenders for one lock over one client, as an application has it.</summary>
+/// <summary>A process in which several contenders for one lock share a client, as in an application.</summary>
 internal static class ContendingProcess
 {
     public static async Task RunAsync(Settings settings, CancellationToken stop)

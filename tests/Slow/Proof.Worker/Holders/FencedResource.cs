@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// The guarded resource: accepts no fencing number below one it has seen. After a refusal it asks the server, with a session of its own,
-/// whether the refused holder's session is still alive. Told not to fence, it is the planted defect which the checker must report.
+/// The guarded resource, which rejects a fencing token lower than one it has seen. After a rejection it uses its own session to check
+/// whether the holder's session is still alive. With fencing disabled, it is a planted defect that the checker must report.
 /// </summary>
 internal sealed class FencedResource(IPEndPoint server, Witness witness, bool fences) : IDisposable
 {

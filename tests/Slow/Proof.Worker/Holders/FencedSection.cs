@@ -6,17 +6,17 @@ using Coordination.Recipes;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// Writes to the guarded resource and looks at its hold after each write. After a gap (the process was paused, or an answer took long)
-/// or when the hold is lost it also asks for confirmation, tries a guarded transaction, and reports all three. A lost holder then writes
-/// once more, as one whose belief is stale would: the resource, not the holder, must prevent harm.
+/// Writes to the guarded resource and checks its lock handle after each write. After a delay, such as a pause, or when the lock is lost, it
+/// also confirms the handle, tries a guarded transaction, and reports the results. A holder that has lost the lock then writes once more,
+/// so that the resource has to reject a stale write.
 /// </summary>
 internal sealed class FencedSection(
     ICoordinationClient client, Witness witness, ResourceConnection resource, SessionMarks marks, Random random) : ISection
 {
-    /// <summary>A stay is counted in steps, not in time: a holder that was paused goes on where it stood.</summary>
+    /// <summary>A section is measured in steps, not in time, so that a paused holder continues where it stopped.</summary>
     private const int MaxSteps = 80;
 
-    /// <summary>Far above what a write and a look take, far below any pause of the proof.</summary>
+    /// <summary>Much longer than a write and a check, and much shorter than any pause that the test injects.</summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
     public async Task RunAsync(IDistributedLockHandle hold, ProofEvent enter)

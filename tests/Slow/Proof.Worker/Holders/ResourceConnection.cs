@@ -5,13 +5,13 @@ using System.Text.Json;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>A write to the guarded resource.</summary>
-/// <param name="Section">Whose.</param>
+/// <param name="Section">The name of the writer's section.</param>
 /// <param name="Process">The holder's process.</param>
-/// <param name="FencingToken">The number that the resource compares.</param>
-/// <param name="Mark">The znode that lives as long as the holder's session.</param>
+/// <param name="FencingToken">The fencing token that the resource checks.</param>
+/// <param name="Mark">An ephemeral znode of the holder's session.</param>
 internal sealed record ResourceWrite(string Section, int Process, long FencingToken, string Mark);
 
-/// <summary>A holder's connection to the guarded resource. Asks one thing at a time.</summary>
+/// <summary>A holder's connection to the guarded resource. It sends one request at a time.</summary>
 internal sealed class ResourceConnection : IDisposable
 {
     public const string AcceptedAnswer = "accepted";
@@ -30,8 +30,7 @@ internal sealed class ResourceConnection : IDisposable
 
     public static ResourceConnection Open(int port) => new(port);
 
-    /// <summary>Writes.</summary>
-    /// <returns>Whether the resource accepted the number.</returns>
+    /// <summary>Sends a write, and returns whether the resource accepted its fencing token.</summary>
     public async Task<bool> WriteAsync(string section, long fencingToken, string mark)
     {
         await _gate.WaitAsync();

@@ -9,13 +9,11 @@ internal sealed class SessionMarks(ICoordinationClient client, ZnodePath parent)
 {
     private string _last = "";
 
-    /// <summary>Exists before the first contender starts.</summary>
+    /// <summary>The parent of the marker znodes. It exists before the first contender starts.</summary>
     public ZnodePath Parent { get; } = parent;
 
-    /// <summary>Makes sure that the session which owns a hold has its mark.</summary>
-    /// <param name="hold">The hold.</param>
-    /// <returns>The mark's path.</returns>
-    /// <exception cref="SessionLostException">The hold is lost.</exception>
+    /// <summary>Creates the marker znode of the session that owns a lock, if necessary, and returns its path.</summary>
+    /// <exception cref="SessionLostException">The lock is lost.</exception>
     public async Task<string> EnsureAsync(IFenced hold)
     {
         Znode contender = await client.TryGetAsync(hold.HolderPath!.Value)
@@ -30,7 +28,7 @@ internal sealed class SessionMarks(ICoordinationClient client, ZnodePath parent)
             Znode mark = await client.CreateAsync(path, options: new CreateOptions { Kind = CreateKind.Ephemeral });
             if (mark.Stat.EphemeralOwner != session)
             {
-                // A later session of this client has made the mark of an earlier one: it would testify falsely.
+                // A later session of this client created the earlier session's marker, which would make that session appear alive.
                 await client.DeleteAsync(path);
                 throw new SessionLostException("The session changed while it was being marked.", path);
             }

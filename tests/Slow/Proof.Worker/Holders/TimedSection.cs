@@ -4,8 +4,8 @@ using Coordination.Recipes;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// Stays in the section for a while and looks at the lost token before each step, of one to two milliseconds. A worker that ignores the
-/// token is the planted defect which the checker must report.
+/// Stays in the section for a while, and checks the lost token before each step of one to two milliseconds. A worker that ignores the token
+/// is a planted defect that the checker must report.
 /// </summary>
 internal sealed class TimedSection(Witness witness, bool ignoresToken, TimeSpan linger, int lingersOneIn, Random random) : ISection
 {
@@ -13,11 +13,12 @@ internal sealed class TimedSection(Witness witness, bool ignoresToken, TimeSpan 
     {
         await witness.EnterAsync(enter);
 
-        // Never taken back: the loop below may see the token before the callback has run, and then it would never run.
+        // The registration is never disposed. The loop below can see the token before the callback runs, and disposal would then cancel the
+        // callback.
         _ = hold.HandleLostToken.Register(
             () => _ = witness.ReportAsync(enter with { Kind = ProofEventKind.Lost, At = BootClock.Now }));
 
-        // Most stays are short, so that the lock changes hands often; some last long enough for a fault to fall into it.
+        // Most sections are short, so that the lock changes hands often. Some are long enough for a fault to hit them.
         TimeSpan stay = random.Next(lingersOneIn) == 0 ? linger : TimeSpan.FromMilliseconds(random.Next(1, 8));
         while (BootClock.Now - enter.At < stay && (ignoresToken || !hold.HandleLostToken.IsCancellationRequested))
             await Task.Delay(1);

@@ -1,37 +1,30 @@
 namespace Coordination.Proof.Worker.Visitors;
 
-/// <summary>Somebody who comes into one section again and again.</summary>
+/// <summary>A contender that repeatedly enters one section.</summary>
 /// <param name="Process">The process or client it belongs to.</param>
-/// <param name="Section">What it contends for.</param>
-/// <param name="Number">Tells it from others of the same process and section.</param>
+/// <param name="Section">The section that it contends for.</param>
+/// <param name="Number">Distinguishes it from other visitors of the same process and section.</param>
 internal sealed record Visitor(string Process, string Section, int Number);
 
-/// <summary>Is told of everybody who enters and leaves, and answers before they go on.</summary>
+/// <summary>Checks the visitors that enter and leave sections. A visitor waits for the acknowledgement before it continues.</summary>
 internal interface IReferee
 {
-    /// <summary>Somebody contends from now on; who never gets in starves.</summary>
-    /// <param name="visitor">Who.</param>
-    /// <returns>Completes when it is known.</returns>
+    /// <summary>Registers a visitor. A registered visitor that never enters counts as starved.</summary>
     Task JoinAsync(Visitor visitor);
 
-    /// <summary>Somebody has got in.</summary>
-    /// <param name="visitor">Who.</param>
-    /// <param name="exclusive">Whether nobody else may be in.</param>
-    /// <param name="believes">Whether it still takes itself for a holder; a holder that has been told of its loss is none.</param>
-    /// <returns>Completes when it is known.</returns>
+    /// <summary>Reports that a visitor has entered its section.</summary>
+    /// <param name="visitor">The visitor.</param>
+    /// <param name="exclusive">Whether the section must have no other visitor.</param>
+    /// <param name="believes">Returns whether the visitor still considers itself a holder. It is false once the visitor knows of its
+    /// loss.</param>
     Task EnterAsync(Visitor visitor, bool exclusive, Func<bool> believes);
 
-    /// <summary>A writer that is in goes on as a reader.</summary>
-    /// <param name="visitor">Who.</param>
-    /// <returns>Completes when it is known.</returns>
+    /// <summary>Reports that a writer continues as a reader.</summary>
     Task DowngradeAsync(Visitor visitor);
 
-    /// <summary>Somebody is about to release, or has done what it came for.</summary>
-    /// <param name="visitor">Who.</param>
-    /// <returns>Completes when it is known.</returns>
+    /// <summary>Reports that a visitor is about to release, or has finished its operation.</summary>
     Task LeaveAsync(Visitor visitor);
 
-    /// <summary>Somebody contends no more, whether it is in or not.</summary>
-    /// <param name="visitor">Who.</param>
+    /// <summary>Unregisters a visitor, whether or not it is inside.</summary>
     void Forget(Visitor visitor);
 }

@@ -6,13 +6,13 @@ using Coordination.Recipes;
 
 namespace Coordination.Proof.Worker.Visitors;
 
-/// <summary>Our side of a crowd: what <c>CuratorCrowd.java</c> does, with our recipes, over one client.</summary>
+/// <summary>The workload of <c>CuratorCrowd.java</c>, run with Coordination's recipes on one client.</summary>
 internal sealed class OwnCrowd : IAsyncDisposable
 {
-    /// <summary>Visitors of one client of Curator's.</summary>
+    /// <summary>The number of visitors per Curator client.</summary>
     public const int CuratorVisitors = 12;
 
-    /// <summary>Visitors of one client of ours: the same, and two at a lock with kazoo's names.</summary>
+    /// <summary>The number of visitors per Coordination client: the same as Curator's, plus two for a lock with kazoo's naming.</summary>
     public const int Visitors = CuratorVisitors + 2;
 
     private readonly CancellationTokenSource _over = new();
@@ -22,11 +22,11 @@ internal sealed class OwnCrowd : IAsyncDisposable
     private readonly List<Visitor> _visitors = [];
     private readonly Task _workers;
 
-    /// <summary>Lets everybody loose.</summary>
-    /// <param name="client">The client of all.</param>
-    /// <param name="referee">Is told of them.</param>
-    /// <param name="name">Theirs.</param>
-    /// <param name="leases">How many may be in the semaphore's section.</param>
+    /// <summary>Starts all visitors.</summary>
+    /// <param name="client">The client that they share.</param>
+    /// <param name="referee">The checker that they report to.</param>
+    /// <param name="name">The process name in their reports.</param>
+    /// <param name="leases">The semaphore's number of leases.</param>
     public OwnCrowd(CoordinationClient client, IReferee referee, string name, int leases)
     {
         (_client, _referee, _name) = (client, referee, name);
@@ -53,12 +53,12 @@ internal sealed class OwnCrowd : IAsyncDisposable
             DiscoverAsync());
     }
 
-    /// <summary>Whether whoever is in stays until the hold is lost.</summary>
+    /// <summary>Whether a holder stays in its section until the lock is lost.</summary>
     public bool Lingers { get; set; }
 
     public async ValueTask DisposeAsync()
     {
-        // The source is never disposed: a test stops its crowds before it looks at what they leave, and again at its end.
+        // The source is never disposed, because a test disposes a crowd twice: before it checks the leftovers, and at its end.
         await _over.CancelAsync();
         await _workers;
         _visitors.ForEach(_referee.Forget);
@@ -94,7 +94,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
             await value.UpdateAsync(static text => (int.Parse(text, CultureInfo.InvariantCulture) + 1).ToString(CultureInfo.InvariantCulture), _over.Token)));
     }
 
-    /// <summary>Is listed, and looks whether Curator's instances are.</summary>
+    /// <summary>Registers an instance, and checks that both it and Curator's instances are listed.</summary>
     private async Task DiscoverAsync()
     {
         await using IServiceRegistration registration = _client.RegisterService(
@@ -109,14 +109,14 @@ internal sealed class OwnCrowd : IAsyncDisposable
         });
     }
 
-    /// <summary>Does something that the referee counts: begun when it comes in, done when it leaves.</summary>
+    /// <summary>Runs an operation that the referee counts. Entering marks it as started, and leaving marks it as completed.</summary>
     private async Task DoAsync(Visitor visitor, Func<Task> work)
     {
         await _referee.EnterAsync(visitor, exclusive: false, static () => true);
         await work();
         await _referee.LeaveAsync(visitor);
 
-        // Nobody queues for these, and kazoo's counter rests longer after each attempt that came too late.
+        // These recipes have no queue, and kazoo's counter backs off further after each conflict, so leave time for other clients.
         await Task.Delay(20, _over.Token);
     }
 
@@ -126,7 +126,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
         await VisitAsync(visitor, exclusive: false, lease.HandleLostToken);
     }
 
-    /// <summary>Writes, then reads on without letting a writer in between.</summary>
+    /// <summary>Writes, and then downgrades to a read lock without admitting another writer.</summary>
     private async Task WriteAsync(Visitor visitor, IDistributedWriteLockHandle handle)
     {
         await using IDistributedWriteLockHandle writing = handle;
@@ -135,7 +135,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
         {
             await StayAsync(writing.HandleLostToken);
 
-            // From here on others may read: they come in as soon as the writer's znode is gone.
+            // Reported before the downgrade, because other readers enter as soon as the writer's znode is deleted.
             await _referee.DowngradeAsync(visitor);
             await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
             await StayAsync(reading.HandleLostToken);
@@ -166,7 +166,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
         await _referee.LeaveAsync(visitor);
     }
 
-    /// <summary>What a careful holder believes: a token may come late to a process that gets no time, the deadline does not.</summary>
+    /// <summary>A careful holder checks both the token and the deadline, because the token can fire late in a starved process.</summary>
     private Func<bool> BeliefIn(CancellationToken lost)
     {
         SessionInfo session = _client.Session;
@@ -198,7 +198,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
             }
             catch (CoordinationException)
             {
-                // The network of this client is being cut.
+                // The test has cut this client's connection.
                 Task connected = _client.SessionChanges.FirstAsync(static change => change.State == SessionState.Connected).ToTask(_over.Token);
                 await connected.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -4,8 +4,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.Visitors;
 
-/// <summary>The referee in the process of the test; each visitor has a connection to it, as those of other languages have.</summary>
-/// <param name="port">Its port.</param>
+/// <summary>A connection to the referee in the test process. Each visitor has its own, like the visitors in other languages.</summary>
 internal sealed class RemoteReferee(int port) : IReferee
 {
     private readonly ConcurrentDictionary<Visitor, Line> _lines = new();

@@ -2,7 +2,9 @@ using Coordination.Client;
 
 namespace Coordination.Proof.Worker.Visitors;
 
-/// <summary>Our recipes in a process of their own, to be killed and stopped like those of other languages.</summary>
+/// <summary>
+/// Runs Coordination's recipes in their own process, so that a test can kill or pause them like the clients in other languages.
+/// </summary>
 internal static class VisitingProcess
 {
     public static async Task RunAsync(Settings settings, CancellationToken stop)
