@@ -1,12 +1,11 @@
 namespace Coordination.Fuzz.Tests;
 
-/// <summary>Where frames that broke a rule are kept.</summary>
+/// <summary>Saves the inputs that violated a rule.</summary>
 internal static class Findings
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "TestResults", "fuzz");
 
-    /// <summary>Writes bytes to a file.</summary>
-    /// <returns>Its path.</returns>
+    /// <summary>Writes bytes to a file and returns its path.</summary>
     public static string Save(string name, byte[] bytes)
     {
         Directory.CreateDirectory(Folder);
@@ -15,8 +14,7 @@ internal static class Findings
         return file;
     }
 
-    /// <summary>Writes lines to a file.</summary>
-    /// <returns>Its path.</returns>
+    /// <summary>Writes lines to a file and returns its path.</summary>
     public static string Save(string name, IEnumerable<string> lines)
     {
         Directory.CreateDirectory(Folder);

@@ -1,2 +1,2 @@
-// Each of the fuzzers takes every core it gets; together they would measure each other.
+// Each fuzzer uses all available cores, so running them in parallel would distort their measurements.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]

@@ -3,15 +3,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Decoding;
 
-/// <summary>Decodes bytes as a record, and writes the record into a buffer.</summary>
-/// <param name="bytes">What arrived.</param>
-/// <param name="output">Takes what is written back.</param>
+/// <summary>Decodes bytes as a record, and encodes the record again into a buffer.</summary>
 internal delegate void Recode(ReadOnlySpan<byte> bytes, FrameBuffer output);
 
-/// <summary>The codec of each recorded record.</summary>
+/// <summary>Selects the codec for each recorded message.</summary>
 internal static class Codecs
 {
-    /// <summary>The longest text or buffer, as the server reads requests.</summary>
+    /// <summary>The maximum length of a string or buffer, as in the server's request parser.</summary>
     public const int MaxLength = 2 * 0xfffff;
 
     public static Recode Of(Seed seed) => (seed.ToServer, seed.Type) switch

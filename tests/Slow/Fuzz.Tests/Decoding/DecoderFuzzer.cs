@@ -3,26 +3,26 @@ using Coordination.Fuzz.Tests.Wire;
 
 namespace Coordination.Fuzz.Tests.Decoding;
 
-/// <summary>What a run of the fuzzer did.</summary>
-/// <param name="Frames">Frames made and checked.</param>
-/// <param name="Accepted">Frames that were records.</param>
-/// <param name="Canonical">Frames that were canonical records.</param>
-/// <param name="Bytes">Bytes in all of them.</param>
-/// <param name="Time">How long it took.</param>
+/// <summary>The statistics of a fuzzer run.</summary>
+/// <param name="Frames">The number of frames generated and checked.</param>
+/// <param name="Accepted">The number of frames that were valid records.</param>
+/// <param name="Canonical">The number of frames that were canonical records.</param>
+/// <param name="Bytes">The total size of all frames.</param>
+/// <param name="Time">The duration of the run.</param>
 internal sealed record DecoderFigures(long Frames, long Accepted, long Canonical, long Bytes, TimeSpan Time);
 
 /// <summary>Feeds mutated records to the codecs, on one thread, reproducibly.</summary>
-/// <param name="seed">Chooses all frames.</param>
-/// <param name="codecOf">The codec under test for a seed.</param>
+/// <param name="seed">The random seed that determines all frames.</param>
+/// <param name="codecOf">Returns the codec under test for a corpus entry.</param>
 internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
 {
-    /// <summary>How long a failing frame is made smaller.</summary>
+    /// <summary>The time limit for shrinking a failing frame.</summary>
     private static readonly TimeSpan ShrinkTime = TimeSpan.FromSeconds(10);
 
     private readonly Corpus _corpus = Corpus.Golden;
 
     /// <summary>Runs the given number of frames, or as many as fit into the time budget.</summary>
-    /// <exception cref="FuzzFailure">A rule is broken; the frame has been made as small as it gets, and stands in the message.</exception>
+    /// <exception cref="FuzzFailure">A rule was violated. The message contains the shrunk frame.</exception>
     public DecoderFigures Run(long frames, TimeSpan budget)
     {
         using var rules = new DecoderRules();
@@ -54,7 +54,7 @@ internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
         return new DecoderFigures(i, rules.Accepted, rules.Canonical, bytes, Stopwatch.GetElapsedTime(started));
     }
 
-    /// <summary>Leaves out whatever the failure does not need.</summary>
+    /// <summary>Removes every range of bytes that is not needed to reproduce the failure.</summary>
     private static byte[] Shrink(FuzzFailure failure, Seed seed, Recode codec, byte[] bytes)
     {
         using var rules = new DecoderRules();

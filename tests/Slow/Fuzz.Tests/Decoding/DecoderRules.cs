@@ -4,44 +4,46 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Decoding;
 
 /// <summary>
-/// What the codec must do with any bytes: refuse exactly what is no record, with the exception of the protocol and no other, write
-/// canonical bytes back unchanged, and take no memory that the bytes themselves did not bring.
+/// The rules for decoding arbitrary bytes. The codec rejects exactly the malformed input, throws only the protocol's exception, re-encodes
+/// canonical input unchanged, and allocates memory only in proportion to the input.
 /// </summary>
 internal sealed class DecoderRules : IDisposable
 {
-    /// <summary>Bytes for the record and, when it is refused, for the exception.</summary>
+    /// <summary>The bytes that may be allocated for the record itself, or for the exception that rejects it.</summary>
     private const int FixedAllowance = 4096;
 
-    /// <summary>What one byte of a frame may cost: a buffer costs one, text two.</summary>
+    /// <summary>The bytes that may be allocated per input byte. A buffer needs one, and a string needs two.</summary>
     private const int AllowancePerByte = 2;
 
     /// <summary>
-    /// The same for records with lists. The dearest are operations with one-letter paths, whose 18 bytes become an entry of 48 in a growing
-    /// list and a string of 32.
+    /// The allowance for records with lists. The worst case is an operation with a one-letter path: its 18 bytes become a 48-byte entry in
+    /// a growing list and a 32-byte string.
     /// </summary>
     private const int AllowancePerByteOfLists = 16;
 
-    /// <summary>The same for the results of a multi, which only a client reads: 9 bytes of wire become an entry with room for a stat.</summary>
+    /// <summary>
+    /// The allowance for multi results, which only a client reads. Each 9 bytes of input become an entry that can hold a stat.
+    /// </summary>
     private const int AllowancePerByteOfResults = 64;
 
     private readonly FrameParser _parser = new(Codecs.MaxLength);
     private readonly FrameBuffer _output = new(4096);
     private readonly FrameBuffer _again = new(4096);
 
-    /// <summary>Frames that were records.</summary>
+    /// <summary>The number of frames that were valid records.</summary>
     public long Accepted { get; private set; }
 
-    /// <summary>Frames that were canonical records.</summary>
+    /// <summary>The number of frames that were canonical records.</summary>
     public long Canonical { get; private set; }
 
     /// <summary>Checks one record.</summary>
-    /// <exception cref="FuzzFailure">A rule is broken.</exception>
+    /// <exception cref="FuzzFailure">A rule was violated.</exception>
     public void Check(Seed seed, Recode recode, byte[] bytes, int length)
     {
         Verdict verdict = _parser.Parse(bytes, 0, length, seed.Fields);
         bool accepted = Decode(recode, bytes.AsSpan(0, length), out long allocated);
 
-        // What the runtime takes once, for its own tables, it does not take again.
+        // Measures again, to exclude the runtime's one-time allocations.
         for (int i = 0; i < 3 && allocated > Allowance(seed, length); i++)
             Decode(recode, bytes.AsSpan(0, length), out allocated);
         if (allocated > Allowance(seed, length))

@@ -5,13 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Fuzz.Tests.Decoding;
 
-/// <summary>Any bytes, in both directions: requests as the server reads them, replies as the client does.</summary>
+/// <summary>Fuzzes the decoders in both directions: requests as the server reads them, and replies as the client does.</summary>
 public sealed class DecoderTests
 {
     private static int Frames => ProofScale.Of("COORDINATION_FUZZ_FRAMES", quick: 300_000, middle: 8_000_000, full: 100_000_000);
 
     [Fact]
-    public async Task The_codec_refuses_exactly_what_is_no_record_and_writes_the_rest_back()
+    public async Task The_codec_rejects_exactly_the_malformed_frames_and_round_trips_the_rest()
     {
         int first = ProofSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
@@ -30,11 +30,11 @@ public sealed class DecoderTests
             (double)figures.Sum(static one => one.Canonical) / figures.Sum(static one => one.Frames),
             figures.Sum(static one => one.Bytes) / 1_000_000, perSecond);
 
-        // Half records and half rubbish: a fuzzer whose frames all fail at the first field, or never, looks at nothing.
+        // About half of the frames must be valid. A fuzzer whose frames always or never fail covers little of the decoder.
         Assert.InRange((double)figures.Sum(static one => one.Accepted) / figures.Sum(static one => one.Frames), 0.2, 0.8);
     }
 
-    /// <summary>Defects that the fuzzer must find, or it is worth nothing; each is put around the real codec.</summary>
+    /// <summary>Defects that the fuzzer must detect. Each one wraps the real codec.</summary>
     public static TheoryData<string> Defects =>
         ["memory for an announced length", "one byte too far", "a wrong exception", "an element dropped", "a negative length accepted"];
 
@@ -73,7 +73,7 @@ public sealed class DecoderTests
                 }
                 catch (JuteFormatException)
                 {
-                    // The defect: what is no record goes for one.
+                    // This is the defect: malformed input is accepted.
                 }
 
                 break;

@@ -4,8 +4,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>Thinks out what happens next: mostly frames, mostly hostile, in any state that a connection can be in.</summary>
-/// <param name="random">Chooses everything.</param>
+/// <summary>Generates an episode's next action. Most actions are mutated frames, sent in any state of a connection.</summary>
+/// <param name="random">The source of all random choices.</param>
 internal sealed class EpisodeWriter(Random random)
 {
     private static readonly OpCode[] Codes = Enum.GetValues<OpCode>();
@@ -37,7 +37,7 @@ internal sealed class EpisodeWriter(Random random)
                 _next.Enqueue(new FuzzAction(FuzzActionKind.Reserve));
                 return new FuzzAction(FuzzActionKind.Reserve, Number: 1);
             default:
-                // One in twenty talks before it has shaken hands.
+                // One connection in twenty sends a request before its handshake.
                 if (random.Next(20) == 0)
                     _next.Enqueue(new FuzzAction(FuzzActionKind.Send, slot, Request()));
                 _next.Enqueue(new FuzzAction(FuzzActionKind.Send, slot, Handshake(world)));
@@ -49,7 +49,7 @@ internal sealed class EpisodeWriter(Random random)
     {
         Corpus corpus = Corpus.Golden;
 
-        // One in a hundred is a second handshake, or something else that is no request.
+        // One frame in a hundred is a second handshake or another record that is not a request.
         Seed seed = random.Next(100) == 0 ? corpus.All[random.Next(corpus.All.Length)] : corpus.Requests[random.Next(corpus.Requests.Length)];
         _mutator.Make(seed, random.Next(6) == 0 ? 0 : random.Next(1, 4), commonPaths: true);
         if (random.Next(200) == 0)
@@ -58,7 +58,7 @@ internal sealed class EpisodeWriter(Random random)
         byte[] frame = new byte[RequestHeader.Size + _mutator.Length];
         int code = Code(seed);
 
-        // Credentials are answered ahead of what waits; only by their xid can the replies be told apart then.
+        // Authentication requests are answered out of order, so they need unique xids to match their replies.
         BinaryPrimitives.WriteInt32BigEndian(frame, code is (int)OpCode.Auth or (int)OpCode.Sasl ? ++_xid : Xid());
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(sizeof(int)), code);
         _mutator.Bytes.AsSpan(0, _mutator.Length).CopyTo(frame.AsSpan(RequestHeader.Size));
@@ -73,7 +73,7 @@ internal sealed class EpisodeWriter(Random random)
         return frame;
     }
 
-    /// <summary>An xid of -1 would look like an event; every other one may come.</summary>
+    /// <summary>Returns any xid except -1, whose reply would look like a notification.</summary>
     private int Xid() => random.Next(50) switch
     {
         0 => 0,

@@ -1,9 +1,9 @@
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>What happens to the replica.</summary>
+/// <summary>The kinds of input that the replica receives.</summary>
 internal enum FuzzActionKind
 {
-    /// <summary>A connection is accepted in a slot; one that was there goes.</summary>
+    /// <summary>A connection is accepted in a slot, and replaces the previous one.</summary>
     Accept,
 
     /// <summary>A frame arrives.</summary>
@@ -12,22 +12,22 @@ internal enum FuzzActionKind
     /// <summary>A connection breaks.</summary>
     Disconnect,
 
-    /// <summary>The disk has everything.</summary>
+    /// <summary>The disk persists all pending log entries.</summary>
     Persist,
 
-    /// <summary>The disk stops confirming, or confirms each turn again.</summary>
+    /// <summary>The disk stops or resumes confirming log entries after each iteration.</summary>
     HoldLog,
 
     /// <summary>Time passes.</summary>
     Advance,
 
-    /// <summary>The disk reaches its reserve, or has room again.</summary>
+    /// <summary>The disk's free space falls to the reserve, or recovers.</summary>
     Reserve,
 }
 
-/// <summary>One step of an episode; a list of them is all that a failure needs to happen again.</summary>
-/// <param name="Kind">What happens.</param>
-/// <param name="Slot">To which connection.</param>
+/// <summary>One step of an episode. A list of actions is enough to reproduce a failure.</summary>
+/// <param name="Kind">The kind of input.</param>
+/// <param name="Slot">The connection's slot.</param>
 /// <param name="Bytes">The frame.</param>
 /// <param name="Number">Milliseconds, or 0 and 1 for off and on.</param>
 internal sealed record FuzzAction(FuzzActionKind Kind, int Slot = 0, byte[]? Bytes = null, int Number = 0)

@@ -5,8 +5,8 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>The client end of a link: what it has asked, and whether what comes back is what it may expect.</summary>
-/// <param name="link">The link.</param>
+/// <summary>The client's end of a link. It records the requests and validates the responses.</summary>
+/// <param name="link">The server's end of the link.</param>
 /// <param name="canary">Bytes that only an administrator may see.</param>
 internal sealed class FuzzConnection(ClientLink link, byte[] canary)
 {
@@ -17,16 +17,16 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
 
     public ClientLink Link { get; } = link;
 
-    /// <summary>Whether it is the administrator.</summary>
+    /// <summary>Whether this is the administrator's connection.</summary>
     public bool IsAdministrator { get; init; }
 
-    /// <summary>The answer to its handshake.</summary>
+    /// <summary>The response to the handshake.</summary>
     public ConnectResponse Session { get; private set; }
 
-    /// <summary>Requests that are not answered.</summary>
+    /// <summary>The number of unanswered requests.</summary>
     public int Unanswered => _asked.Count;
 
-    /// <summary>Remembers a request whose reply must come.</summary>
+    /// <summary>Records a request that must get a reply.</summary>
     public void Asked(ReadOnlySpan<byte> frame)
     {
         var reader = new JuteReader(frame);
@@ -34,7 +34,7 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
         _asked.Add((header.Type == OpCode.Ping ? WellKnownXid.Ping : header.Xid, header.Type));
     }
 
-    /// <summary>Reads and judges everything that the link has for its client.</summary>
+    /// <summary>Reads and validates all pending output of the link.</summary>
     public void ReadOutput()
     {
         byte[] output = Link.Output.WrittenSpan.ToArray();
@@ -81,7 +81,7 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
         _lastZxid = header.Zxid;
     }
 
-    /// <summary>Replies come in the order of requests; only credentials, of either kind, are answered ahead of what waits.</summary>
+    /// <summary>Replies arrive in request order. Only auth and SASL replies may overtake earlier requests.</summary>
     private OpCode TakeAsked(int xid)
     {
         int at = _asked.Count > 0 && _asked[0].Xid == xid ? 0 : _asked.FindIndex(asked => asked.Type is (OpCode.Auth or OpCode.Sasl) && asked.Xid == xid);

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>Frames as an honest client writes them, without their length word.</summary>
+/// <summary>Encodes valid frames, without their length prefix.</summary>
 internal static class FuzzFrames
 {
     public static byte[] Record<T>(T record)

@@ -7,12 +7,12 @@ using Coordination.Server.Watches;
 namespace Coordination.Fuzz.Tests.Serving;
 
 /// <summary>
-/// A replica in memory, its connections, a second replica that hears only the log, and a disk that confirms when it is told to. Everything
-/// that happens is an action, so the same actions lead to the same state.
+/// An in-memory replica with its connections, a shadow state built only from the log, and a disk that confirms on demand. Every input is an
+/// action, so the same actions always produce the same state.
 /// </summary>
 internal sealed class FuzzWorld
 {
-    /// <summary>Connections; the first is the administrator's and is left alone.</summary>
+    /// <summary>The number of connection slots. The first belongs to the administrator and is not fuzzed.</summary>
     public const int Slots = 8;
 
     public static readonly byte[] Canary = [.. "canary-7f3a91c5d2e8"u8];
@@ -46,7 +46,7 @@ internal sealed class FuzzWorld
 
     public Replica Replica { get; }
 
-    /// <summary>What a start from the log alone would give.</summary>
+    /// <summary>The state that a recovery from the log alone would produce.</summary>
     public RecoveredState Shadow => _shadow;
 
     /// <summary>Sessions that were ever opened, with their passwords.</summary>
@@ -54,10 +54,10 @@ internal sealed class FuzzWorld
 
     public IEnumerable<FuzzConnection> Open => _slots.OfType<FuzzConnection>();
 
-    /// <summary>Defect of the harness, for its own tests: every so many frames one reply is lost.</summary>
+    /// <summary>A planted defect for testing the fuzzer: every n-th reply is lost.</summary>
     public int LosesReplies { get; init; }
 
-    /// <summary>Defect of the harness, for its own tests: every so many entries one is not logged.</summary>
+    /// <summary>A planted defect for testing the fuzzer: every n-th entry is not logged.</summary>
     public int LosesEntries { get; init; }
 
     private int _frames;
@@ -65,8 +65,8 @@ internal sealed class FuzzWorld
 
     public bool IsOpen(int slot) => _slots[slot] is not null;
 
-    /// <summary>Lets something happen.</summary>
-    /// <exception cref="FuzzFailure">A rule is broken.</exception>
+    /// <summary>Applies an action.</summary>
+    /// <exception cref="FuzzFailure">A rule was violated.</exception>
     public void Do(FuzzAction action)
     {
         try
@@ -79,8 +79,8 @@ internal sealed class FuzzWorld
         }
     }
 
-    /// <summary>Brings everything to rest and looks at it.</summary>
-    /// <exception cref="FuzzFailure">A rule is broken.</exception>
+    /// <summary>Persists all pending entries and checks the invariants.</summary>
+    /// <exception cref="FuzzFailure">A rule was violated.</exception>
     public void Check()
     {
         try
@@ -136,7 +136,7 @@ internal sealed class FuzzWorld
         if (_slots[slot] is not { } connection)
             return;
 
-        // A host hands nothing over before the handshake is answered.
+        // A real host delivers no further frames until the handshake has been answered.
         ClientLink link = connection.Link;
         if (link.AwaitsSession)
             Persist();
@@ -169,7 +169,7 @@ internal sealed class FuzzWorld
 
     private void Persist()
     {
-        // Applying may propose nothing, but leave it to the replica: what it logs now is confirmed at once.
+        // Repeats in case applying entries logs new ones.
         for (bool again = true; again;)
         {
             Zxid until = _logged;
@@ -219,8 +219,10 @@ internal sealed class FuzzWorld
             closed.Add(link);
     }
 
-    /// <summary>What strangers must find untouched: a znode they may not read and one they may not change, each with a child, so
-    /// that they cannot be replaced.</summary>
+    /// <summary>
+    /// Creates the znodes that other clients must not affect: an unreadable one and a read-only one. Each has a child, so that it cannot be
+    /// deleted and recreated.
+    /// </summary>
     private void Furnish()
     {
         Accept(0, isAdministrator: true);

@@ -4,26 +4,26 @@ namespace Coordination.Fuzz.Tests.Serving;
 
 /// <summary>Runs episodes on one thread, each from an empty replica and a seed of its own.</summary>
 /// <param name="firstSeed">The seed of the first episode.</param>
-/// <param name="worldOf">Makes the world of an episode.</param>
+/// <param name="worldOf">Creates the fixture for an episode.</param>
 internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
 {
     private const int ActionsPerEpisode = 3000;
     private const int ActionsPerCheck = 500;
 
-    /// <summary>How long a failing episode is made smaller.</summary>
+    /// <summary>The time limit for shrinking a failing episode.</summary>
     private static readonly TimeSpan ShrinkTime = TimeSpan.FromSeconds(20);
 
-    /// <summary>Frames that were handed over.</summary>
+    /// <summary>The number of frames sent.</summary>
     public long Frames { get; private set; }
 
-    /// <summary>Requests that the replicas received as such.</summary>
+    /// <summary>The number of packets that the replicas counted as received.</summary>
     public long Received { get; private set; }
 
-    /// <summary>Transactions that came of them.</summary>
+    /// <summary>The number of transactions that the frames caused.</summary>
     public long Transactions { get; private set; }
 
     /// <summary>Runs episodes until the given number of frames is sent or the time budget is spent.</summary>
-    /// <exception cref="FuzzFailure">A rule is broken; the message names the seed and the shortest episode found.</exception>
+    /// <exception cref="FuzzFailure">A rule was violated. The message names the seed and the shortest failing episode found.</exception>
     public void Run(long frames, TimeSpan budget)
     {
         long started = Stopwatch.GetTimestamp();
@@ -60,7 +60,7 @@ internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
         Transactions += world.Replica.LastProcessed.Value;
     }
 
-    /// <summary>Leaves out whatever the failure does not need.</summary>
+    /// <summary>Removes every action that is not needed to reproduce the failure.</summary>
     private List<FuzzAction> Shrink(FuzzFailure failure, List<FuzzAction> actions)
     {
         long started = Stopwatch.GetTimestamp();

@@ -3,13 +3,13 @@ using Coordination.Testing;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>Any frames in any state of any connection, into the whole server without its sockets and files.</summary>
+/// <summary>Sends arbitrary frames in any connection state to the server core, without sockets or files.</summary>
 public sealed class ReplicaTests
 {
     private static int Frames => ProofScale.Of("COORDINATION_FUZZ_REQUESTS", quick: 100_000, middle: 2_500_000, full: 40_000_000);
 
     [Fact]
-    public async Task Nothing_that_arrives_breaks_a_rule_of_the_server()
+    public async Task Random_frames_violate_no_invariant_of_the_server()
     {
         int first = ProofSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
@@ -31,16 +31,16 @@ public sealed class ReplicaTests
             "fuzz, replica: {0:n0} frames in {1:n1} s, {2:n0} received, {3:n0} transactions, {4:n1} us CPU each, {5:n0} MiB live after all",
             frames, seconds, fuzzers.Sum(static fuzzer => fuzzer.Received), transactions, cpu.TotalMicroseconds / frames, live >> 20);
 
-        // A fuzzer whose frames are all refused at the door proves nothing.
+        // A fuzzer whose frames are all rejected would never reach the write path.
         Assert.InRange((double)transactions / frames, 0.05, 0.9);
         Assert.InRange(live, 0, 256L << 20);
     }
 
     [Fact]
-    public void A_lost_reply_is_found() => IsFound(static () => new FuzzWorld { LosesReplies = 200 }, "one for each");
+    public void The_fuzzer_detects_a_lost_reply() => IsFound(static () => new FuzzWorld { LosesReplies = 200 }, "one for each");
 
     [Fact]
-    public void A_transaction_missing_in_the_log_is_found() => IsFound(static () => new FuzzWorld { LosesEntries = 200 }, "the log");
+    public void The_fuzzer_detects_a_missing_log_entry() => IsFound(static () => new FuzzWorld { LosesEntries = 200 }, "the log");
 
     private static void IsFound(Func<FuzzWorld> world, string rule)
     {

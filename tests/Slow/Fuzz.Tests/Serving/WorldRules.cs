@@ -5,8 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>What holds whenever a world is at rest, whatever has arrived.</summary>
-/// <param name="world">The world.</param>
+/// <summary>The invariants that hold after any input, once all log entries are persisted.</summary>
 internal sealed class WorldRules(FuzzWorld world)
 {
     private const int PersistedStatSize = 60;
@@ -55,7 +54,7 @@ internal sealed class WorldRules(FuzzWorld world)
             $"{path}: {stat}");
     }
 
-    /// <summary>The log alone leads to the same state, and each of its transactions had the digest that it said.</summary>
+    /// <summary>Replaying the log produces the same state, and each transaction's digest matches.</summary>
     private void CheckLog()
     {
         CommittedState state = world.Replica.State;
@@ -68,14 +67,16 @@ internal sealed class WorldRules(FuzzWorld world)
             Require(state.Sessions.TryGet(owner, out _), "ephemerals go with their session", $"0x{owner:x}");
     }
 
-    /// <summary>Everything that is kept along the way is worked out anew from a snapshot: digest, counts, indexes.</summary>
+    /// <summary>
+    /// Recomputes the digest, counts and indexes from a snapshot, and compares them with the incrementally maintained ones.
+    /// </summary>
     private void CheckTree()
     {
         using var bytes = new FrameBuffer();
         TreeSnapshot snapshot = world.Replica.BeginSnapshot();
         while (snapshot.WriteSlice(bytes, 1 << 20))
         {
-            // One slice after the other; nothing changes meanwhile.
+            // Writes all slices. The tree does not change in between.
         }
 
         byte[] written = bytes.WrittenSpan.ToArray();

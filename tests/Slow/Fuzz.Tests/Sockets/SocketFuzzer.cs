@@ -7,12 +7,12 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Sockets;
 
 /// <summary>
-/// A connection that shakes hands and then sends hostile frames at a pace, from one thread of its own; when the server has had enough of
-/// it, it comes again.
+/// A client on its own thread that completes a handshake and then sends mutated frames at a fixed rate. It reconnects whenever the server
+/// closes the connection.
 /// </summary>
-/// <param name="server">Where to.</param>
-/// <param name="seed">Chooses everything.</param>
-/// <param name="framesPerSecond">The pace.</param>
+/// <param name="server">The server's endpoint.</param>
+/// <param name="seed">The random seed that determines all frames.</param>
+/// <param name="framesPerSecond">The send rate.</param>
 internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSecond)
 {
     private const int FramesPerBurst = 50;
@@ -32,10 +32,10 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
     /// <summary>Connections made.</summary>
     public int Connections { get; private set; }
 
-    /// <summary>Bytes that came back.</summary>
+    /// <summary>Bytes received.</summary>
     public long Received { get; private set; }
 
-    /// <summary>Sends until told to stop; runs on the calling thread.</summary>
+    /// <summary>Sends on the calling thread until cancelled.</summary>
     public void Run(CancellationToken stop)
     {
         long started = Environment.TickCount64;
@@ -56,12 +56,12 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
             }
             catch (SocketException)
             {
-                // Closed in the middle of a burst, as garbage deserves.
+                // The server closed the connection during a burst, which is a valid response to garbage.
             }
         }
     }
 
-    /// <summary>Reads what has come, so that the server is not stopped by a full socket; tells whether the server has ended it.</summary>
+    /// <summary>Drains the socket so that the server can keep writing, and returns whether the server has closed the connection.</summary>
     private bool IsOver(Socket socket)
     {
         while (socket.Poll(0, SelectMode.SelectRead))
@@ -75,7 +75,7 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
         return false;
     }
 
-    /// <summary>Sends without ever waiting for a server that does not read because it is not read from.</summary>
+    /// <summary>Keeps draining responses while it sends, because the server stops reading from a client that does not read.</summary>
     private void SendAll(Socket socket, ReadOnlySpan<byte> bytes)
     {
         socket.SendTimeout = 1000;
@@ -99,7 +99,7 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
         {
             Seed start = requests[_random.Next(requests.Length)];
 
-            // What ends the connection is left out most of the time, or there would be nothing but handshakes.
+            // Most requests that close the connection are skipped. Otherwise the run would consist mainly of handshakes.
             if (EndsItsConnection(start.Type!.Value) && _random.Next(200) != 0)
                 continue;
             _mutator.Make(start, _random.Next(4), commonPaths: true);

@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Fuzz.Tests.Sockets;
 
-/// <summary>Hostile frames at full speed into a real server, beside a client that minds its business.</summary>
+/// <summary>Sends mutated frames to a real server at a high rate, while a well-behaved client keeps working.</summary>
 public sealed class SocketTests
 {
     private const int FramesPerSecond = 20_000;
@@ -55,7 +55,7 @@ public sealed class SocketTests
         Assert.Equal(ErrorCode.Ok, (await healthy.CallAsync(OpCode.GetData, new GetDataRequest("/healthy", false))).Header.Error);
     }
 
-    /// <summary>Reads and writes in turn.</summary>
+    /// <summary>Measures the latency of alternating reads and writes.</summary>
     private static async Task<(int Answers, TimeSpan P99, TimeSpan Longest)> MeasureAsync(RawClient client, TimeSpan length)
     {
         long started = Stopwatch.GetTimestamp();
@@ -76,7 +76,7 @@ public sealed class SocketTests
         return (latencies.Count, latencies[latencies.Count * 99 / 100], latencies[^1]);
     }
 
-    /// <summary>The sessions of the crowd expire, and take their watches and ephemerals along.</summary>
+    /// <summary>Waits until the fuzzers' sessions have expired and their watches and ephemeral znodes are removed.</summary>
     private static Task SessionsEndAsync(OwnServer server) => Eventually.HoldsAsync(
         async () =>
         {

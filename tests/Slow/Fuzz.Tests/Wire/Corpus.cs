@@ -3,19 +3,19 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>One recorded record, taken apart.</summary>
+/// <summary>A recorded message, split into tokens.</summary>
 /// <param name="Name">For example <c>create request</c>.</param>
 /// <param name="ToServer">Whether a client sent it.</param>
 /// <param name="Type">The operation; null for a handshake.</param>
 /// <param name="Xid">The recorded xid.</param>
 /// <param name="Bytes">The record without the header.</param>
-/// <param name="Fields">What stands in it.</param>
-/// <param name="Tokens">Its pieces.</param>
+/// <param name="Fields">The record's fields.</param>
+/// <param name="Tokens">The record's tokens.</param>
 internal sealed record Seed(string Name, bool ToServer, OpCode? Type, int Xid, byte[] Bytes, Field[] Fields, Token[] Tokens);
 
 /// <summary>
-/// The recordings of stock clients talking to Apache's server, and requests for what no stock client asks: every operation in both
-/// directions is there.
+/// Recordings of stock clients and Apache's server, plus requests that no stock client sends. Together they cover every operation in both
+/// directions.
 /// </summary>
 internal sealed class Corpus
 {

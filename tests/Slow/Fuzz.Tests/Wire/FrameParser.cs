@@ -5,10 +5,10 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Wire;
 
 /// <summary>
-/// Takes bytes apart by a schema: the pieces for the mutator, and the verdict that the codec must agree with. It throws nothing and
-/// makes no records, so it shares no mistake with the codec.
+/// Parses bytes with a schema. It yields the tokens for the mutator and the verdict that the codec must agree with. It is independent of
+/// the codec, so the two cannot share a bug.
 /// </summary>
-/// <param name="maxLength">The longest text or buffer.</param>
+/// <param name="maxLength">The maximum length of a string or buffer.</param>
 internal sealed class FrameParser(int maxLength)
 {
     private static readonly Field[] StatFields =
@@ -22,7 +22,7 @@ internal sealed class FrameParser(int maxLength)
     private bool _isLoose;
     private List<Token>? _tokens;
 
-    /// <summary>Judges the bytes, and lists their pieces if a list is given.</summary>
+    /// <summary>Validates the bytes, and adds their tokens to the list if one is given.</summary>
     public Verdict Parse(byte[] bytes, int start, int end, Field[] schema, List<Token>? tokens = null)
     {
         _bytes = bytes;

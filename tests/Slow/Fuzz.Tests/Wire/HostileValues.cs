@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>What an attacker puts in the place of a value, encoded; and what honest clients put there, so that requests meet.</summary>
+/// <summary>Encoded replacement values: malicious ones, and ordinary ones that make requests of different connections interact.</summary>
 internal static class HostileValues
 {
     private const int Long = 64 << 10;
@@ -60,16 +60,16 @@ internal static class HostileValues
 
     private static readonly byte[][] Counts = [.. new[] { 0, 1, -1, -2, 2, 3, 1000, 65_536, 0x0fffffff, 0x10000000, int.MaxValue, int.MinValue }.Select(Encode)];
 
-    /// <summary>Lengths that promise more than there is, or less than nothing.</summary>
+    /// <summary>Length prefixes that are negative or exceed the available data.</summary>
     private static readonly byte[][] Lies =
     [
         .. new[] { int.MaxValue, int.MinValue, -2, 0x7fffff, 0x100000, 0x200000, 0xffff }.Select(static length => (byte[])[.. Encode(length), 1, 2, 3]),
     ];
 
-    /// <summary>A few paths that requests of different connections have in common.</summary>
+    /// <summary>Returns one of a few paths that different connections share.</summary>
     public static byte[] CommonPath(Random random) => Texts[random.Next(12)];
 
-    /// <summary>Another value of a kind.</summary>
+    /// <summary>Returns a replacement value for a kind of token.</summary>
     public static byte[] Of(TokenKind kind, Random random) => kind switch
     {
         TokenKind.Int => Any(Integers, random),

@@ -4,11 +4,11 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Wire;
 
 /// <summary>
-/// Makes hostile records out of recorded ones: first on the pieces (swap, replace, repeat, drop, lie about a length), then, now and then,
-/// on the bytes. The same random numbers give the same record.
+/// Mutates recorded messages. It first swaps, replaces, repeats or drops tokens and falsifies lengths, and then sometimes changes single
+/// bytes. The same random numbers produce the same result.
 /// </summary>
-/// <param name="corpus">What to start from.</param>
-/// <param name="random">Chooses everything.</param>
+/// <param name="corpus">The recorded messages.</param>
+/// <param name="random">The source of all random choices.</param>
 internal sealed class Mutator(Corpus corpus, Random random)
 {
     private const int MostPieces = 2000;
@@ -16,16 +16,16 @@ internal sealed class Mutator(Corpus corpus, Random random)
 
     private readonly List<Piece> _pieces = [];
 
-    /// <summary>The record made last.</summary>
+    /// <summary>The buffer that contains the last generated record.</summary>
     public byte[] Bytes { get; } = new byte[Capacity];
 
-    /// <summary>How many bytes it has.</summary>
+    /// <summary>The length of the last generated record.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Makes a record in the likeness of a seed.</summary>
-    /// <param name="seed">The seed.</param>
-    /// <param name="mutations">How often to change it.</param>
-    /// <param name="commonPaths">Whether texts become paths that others use too, most of the time.</param>
+    /// <summary>Generates a record by mutating a corpus entry.</summary>
+    /// <param name="seed">The corpus entry.</param>
+    /// <param name="mutations">The number of mutations.</param>
+    /// <param name="commonPaths">Whether the path is usually replaced by one that other connections also use.</param>
     public void Make(Seed seed, int mutations, bool commonPaths)
     {
         _pieces.Clear();
@@ -82,7 +82,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
         }
     }
 
-    /// <summary>A value of the same kind out of another recording.</summary>
+    /// <summary>Replaces a token with one of the same kind from another recording.</summary>
     private void Borrow(int at)
     {
         Seed other = Any();
@@ -96,7 +96,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
         }
     }
 
-    /// <summary>Repeats some pieces, so that lists hold duplicates; the count before them is told half of the time.</summary>
+    /// <summary>Repeats some tokens, so that lists contain duplicates. Half of the time it also updates the preceding count.</summary>
     private void Repeat(int at)
     {
         int length = Math.Min(random.Next(1, 6), _pieces.Count - at);
@@ -117,7 +117,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
             _pieces.Add(new Piece(other.Bytes, other.Tokens[i].Start, other.Tokens[i].Length, other.Tokens[i].Kind));
     }
 
-    /// <summary>One more or less: of a number, a length or a count.</summary>
+    /// <summary>Adds or subtracts one from a number, a length or a count.</summary>
     private void ChangeNumber(int at)
     {
         Piece piece = _pieces[at];
@@ -130,7 +130,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
         Put(at, copy, piece.Kind);
     }
 
-    /// <summary>Puts a whole record of another operation inside, as into a multi.</summary>
+    /// <summary>Inserts a complete record of another operation, as in a multi.</summary>
     private void Deepen(int at)
     {
         Seed other = Any();

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>What stands in a record, in order.</summary>
+/// <summary>The type of a record's field.</summary>
 internal enum Field
 {
     Int,
@@ -31,8 +31,8 @@ internal enum Field
 }
 
 /// <summary>
-/// The records of the protocol once more, as lists of fields, written from the protocol's description and not from the codec: the
-/// fuzzer takes frames apart by it, and judges by it what the codec makes of them.
+/// The protocol's records as lists of fields, written from the protocol's description and not from the codec. The fuzzer uses them to split
+/// frames and to validate the codec's results.
 /// </summary>
 internal static class Schema
 {
@@ -40,7 +40,7 @@ internal static class Schema
 
     public static readonly Field[] ConnectResponse = [Field.Int, Field.Int, Field.Long, Field.Bytes, Field.TrailingBool];
 
-    /// <summary>What follows the header of a request.</summary>
+    /// <summary>The fields after a request's header.</summary>
     public static Field[] OfRequest(OpCode type) => type switch
     {
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => [Field.TextNotNull, Field.Bytes, Field.Acls, Field.Int],
@@ -62,7 +62,7 @@ internal static class Schema
         _ => [],
     };
 
-    /// <summary>What follows the header of a reply without an error, or of an event.</summary>
+    /// <summary>The fields after the header of a successful reply or a notification.</summary>
     public static Field[] OfReply(OpCode type) => type switch
     {
         OpCode.Notification => [Field.Int, Field.Int, Field.Text],
@@ -80,18 +80,18 @@ internal static class Schema
         _ => [],
     };
 
-    /// <summary>What one operation of a multi holds; null if no multi may hold it.</summary>
+    /// <summary>The fields of an operation in a multi, or null if the operation is not allowed there.</summary>
     public static Field[]? OfMultiOperation(int type) => (OpCode)type switch
     {
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete or OpCode.Check or OpCode.GetData
             or OpCode.GetChildren => OfRequest((OpCode)type),
 
-        // A path that alone may be null spoils a multi.
+        // A standalone setData accepts a null path, but inside a multi it makes the request malformed.
         OpCode.SetData => [Field.TextNotNull, Field.Bytes, Field.Int],
         _ => null,
     };
 
-    /// <summary>What one result of a multi holds; null if there is no such result.</summary>
+    /// <summary>The fields of a result in a multi, or null if there is no such result.</summary>
     public static Field[]? OfMultiResult(int type) => (OpCode)type switch
     {
         OpCode.Create => [Field.Text],

@@ -1,6 +1,6 @@
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>What a piece of a frame is.</summary>
+/// <summary>The type of a token in a frame.</summary>
 internal enum TokenKind
 {
     /// <summary>Four bytes.</summary>
@@ -12,34 +12,31 @@ internal enum TokenKind
     /// <summary>One byte.</summary>
     Bool,
 
-    /// <summary>A length and as many bytes of text.</summary>
+    /// <summary>A length prefix and that many bytes of text.</summary>
     Text,
 
-    /// <summary>A length and as many bytes.</summary>
+    /// <summary>A length prefix and that many bytes.</summary>
     Bytes,
 
-    /// <summary>The four bytes that say how many elements follow.</summary>
+    /// <summary>The four-byte element count of a vector.</summary>
     Count,
 
-    /// <summary>Bytes without a meaning.</summary>
+    /// <summary>Uninterpreted bytes.</summary>
     Raw,
 }
 
-/// <summary>One piece of a frame, length words included.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Start">Where it begins.</param>
-/// <param name="Length">How many bytes it has.</param>
+/// <summary>One token of a frame, including its length prefix.</summary>
 internal readonly record struct Token(TokenKind Kind, int Start, int Length);
 
-/// <summary>What the schema says of some bytes.</summary>
+/// <summary>The result of validating bytes against the schema.</summary>
 internal enum Verdict
 {
-    /// <summary>No record: the codec must refuse them.</summary>
+    /// <summary>Not a valid record. The codec must reject it.</summary>
     Malformed,
 
-    /// <summary>A record, but not as a canonical writer writes it.</summary>
+    /// <summary>A valid record in a non-canonical encoding.</summary>
     Loose,
 
-    /// <summary>A record, which must be written back as the same bytes.</summary>
+    /// <summary>A canonical record, which must re-encode to the same bytes.</summary>
     Canonical,
 }
