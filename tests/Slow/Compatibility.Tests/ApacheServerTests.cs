@@ -3,11 +3,11 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>The fixture itself: Apache's server starts, answers, dies and comes back.</summary>
+/// <summary>Tests the fixtures that start Apache's server and proxy it.</summary>
 public sealed class ApacheServerTests
 {
     [Fact]
-    public async Task Apaches_server_starts_answers_dies_and_comes_back_on_its_port()
+    public async Task Apaches_server_responds_on_the_same_port_after_a_kill_and_restart()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using ApacheServer server = await ApacheServer.StartAsync(cancellationToken: cancellationToken);
@@ -20,7 +20,7 @@ public sealed class ApacheServerTests
     }
 
     [Fact]
-    public async Task The_fault_proxy_carries_four_letter_words_and_cuts_when_told_to()
+    public async Task The_fault_proxy_forwards_four_letter_commands_and_can_refuse_connections()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using ApacheServer server = await ApacheServer.StartAsync(cancellationToken: cancellationToken);

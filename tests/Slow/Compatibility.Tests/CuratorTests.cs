@@ -6,14 +6,14 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Curator shares znodes with our recipes, both ways, on Apache's server and on ours.</summary>
+/// <summary>Curator and Coordination's recipes interoperate in both directions, on Apache's server and on Coordination's.</summary>
 [Trait("Category", "Gate")]
 public sealed class CuratorTests
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_mutex_and_our_lock_exclude_each_other(bool apache)
+    public async Task A_Curator_mutex_and_a_Coordination_lock_exclude_each_other(bool apache)
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);
@@ -23,7 +23,7 @@ public sealed class CuratorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_latch_and_ours_hold_one_election(bool apache)
+    public async Task Curator_and_Coordination_latches_take_part_in_one_election(bool apache)
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);
@@ -49,7 +49,7 @@ public sealed class CuratorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_discovery_finds_our_instances_and_we_find_its(bool apache)
+    public async Task Curator_and_Coordination_discover_each_others_instances(bool apache)
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);
@@ -80,7 +80,7 @@ public sealed class CuratorTests
     }
 
     [Fact]
-    public async Task Curator_and_we_ask_each_other_for_the_release_of_a_lock()
+    public async Task Curator_and_Coordination_receive_each_others_requests_to_release()
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);

@@ -4,23 +4,20 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>A lock of ours and one of a foreign program, which tells its steps as lines and goes on at a line.</summary>
+/// <summary>Checks mutual exclusion with a peer program, which prints each step as a line and continues when it reads one.</summary>
 internal static class Exclusion
 {
-    /// <summary>Holds a lock of ours and a peer's against each other.</summary>
-    /// <param name="server">Where.</param>
-    /// <param name="path">The lock.</param>
-    /// <param name="startPeer">Starts the peer.</param>
+    /// <summary>Asserts that a Coordination lock and a peer's lock exclude each other.</summary>
     public static Task IsMutualAsync(PeerServer server, string path, Func<RunningProcess> startPeer)
     {
         IDistributedLock ours = server.Client.CreateLock(path);
         return IsMutualAsync(server, path, wait => ours.TryAcquireAsync(wait).AsTask(), startPeer);
     }
 
-    /// <summary>We hold and the peer waits; the peer holds and we wait. Each hands over by releasing.</summary>
-    /// <param name="server">Where.</param>
-    /// <param name="path">The lock.</param>
-    /// <param name="acquireAsync">Acquires our side, waiting so long.</param>
+    /// <summary>Asserts that the peer waits while the test holds the lock, and the reverse. Each side hands over by releasing.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="path">The lock's path.</param>
+    /// <param name="acquireAsync">Acquires the test's side with the given timeout.</param>
     /// <param name="startPeer">Starts the peer.</param>
     public static async Task IsMutualAsync(
         PeerServer server, string path, Func<TimeSpan, Task<IDistributedLockHandle?>> acquireAsync, Func<RunningProcess> startPeer)
@@ -43,17 +40,11 @@ internal static class Exclusion
         Assert.True(await handle!.ConfirmAsync());
     }
 
-    /// <summary>Waits for a line of a peer.</summary>
-    /// <param name="peer">The peer.</param>
-    /// <param name="line">The line.</param>
-    /// <returns>The whole line.</returns>
+    /// <summary>Waits until a peer prints a line.</summary>
     public static Task<string> HearAsync(RunningProcess peer, string line) =>
         peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
 
     /// <summary>Waits until two contenders are in a queue.</summary>
-    /// <param name="server">Where.</param>
-    /// <param name="path">The queue.</param>
-    /// <returns>A task.</returns>
     public static async Task BothQueueAsync(PeerServer server, string path)
     {
         using var limit = new CancellationTokenSource(Hang.Limit);

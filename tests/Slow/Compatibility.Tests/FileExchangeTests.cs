@@ -4,14 +4,15 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>A data directory moves from one server to the other and back, and every znode, stat and access list comes along.</summary>
+/// <summary>A data directory moves between Apache's server and Coordination's and back, and keeps every znode, stat and ACL.</summary>
 [Trait("Category", "Gate")]
 public sealed class FileExchangeTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <param name="startsWithOwn">Whose server fills the directory first.</param>
-    /// <param name="snapCount">Transactions between snapshots: with few, log and snapshots both matter; with many, the log alone.</param>
+    /// <param name="startsWithOwn">Whether the Coordination server fills the directory first.</param>
+    /// <param name="snapCount">Transactions between snapshots. A low value tests both logs and snapshots, and a high one tests the log
+    /// alone.</param>
     [Theory]
     [InlineData(true, 25)]
     [InlineData(true, 100_000)]
@@ -39,7 +40,7 @@ public sealed class FileExchangeTests
             Assert.Equal(grown, await DumpAsync(server));
     }
 
-    /// <summary>Fills, reads, and kills the server, so that nothing but what it had flushed is on the disk.</summary>
+    /// <summary>Fills and dumps the tree, and then kills the server, so that the disk has only what the server had flushed.</summary>
     private static async Task<string> FillAndDumpAsync(bool own, string dataDirectory, string root, int snapCount)
     {
         await using ServerProcess server = await StartAsync(own, dataDirectory, snapCount);
@@ -50,7 +51,7 @@ public sealed class FileExchangeTests
         return dump;
     }
 
-    /// <summary>What kazoo has no words for: containers, times to live, and a quota with its counters.</summary>
+    /// <summary>Creates what kazoo cannot: containers, znodes with a time to live, and a quota with its counters.</summary>
     private static async Task FillSpecialAsync(ServerProcess server, string root)
     {
         using RawClient client = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port), 60_000);

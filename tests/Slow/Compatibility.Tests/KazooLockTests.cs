@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// kazoo 2.8 and our locks: its subclasses with Curator's names against our default, its own names against
-/// <see cref="ContenderNaming.Kazoo"/>. What does not exclude each other is shown as well.
+/// Tests kazoo 2.8's locks against Coordination's: subclasses with Curator's naming against the default, and stock locks against
+/// <see cref="ContenderNaming.Kazoo"/>. It also shows the combination that does not exclude.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class KazooLockTests

@@ -59,7 +59,7 @@ public sealed class KerberosServerTests
     [Theory]
     [InlineData("zookeeper/elsewhere", "", "has no key for zookeeper/elsewhere@TEST.LOCAL")]
     [InlineData("zookeeper/localhost", ".missing", "Cannot read the Kerberos key table")]
-    public async Task Unusable_key_table_stops_the_start(string principal, string suffix, string expected)
+    public async Task Unusable_keytab_prevents_the_start(string principal, string suffix, string expected)
     {
         await using KerberosRealm realm = await KerberosRealm.StartAsync(Cancellation);
         using TempDirectory home = new();
@@ -114,7 +114,7 @@ public sealed class KerberosServerTests
         Assert.True(await process.StopAsync(Hang.Limit));
         shown += process.Output + process.Error;
 
-        // An entry of a key table ends with the key and a four-byte version.
+        // A keytab entry ends with the key and a four-byte version.
         byte[] key = (await File.ReadAllBytesAsync(keyTable, Cancellation))[^20..^4];
         Assert.All(
             [Canary, Convert.ToHexString(key), Convert.ToBase64String(key)],

@@ -6,18 +6,18 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>An acknowledged write survives the death of the server, at whatever moment it dies.</summary>
+/// <summary>An acknowledged write survives a kill of the server at any moment.</summary>
 public sealed class KillTests
 {
     private const int Window = 16;
 
-    /// <summary>Rounds after which the writes go below another znode, so that each round can look at everything below the present one.</summary>
+    /// <summary>The number of rounds that share a parent znode. This bounds how many znodes each round has to verify.</summary>
     private const int RoundsPerParent = 10;
 
-    /// <summary>Rounds after which Apache's server, too, starts on what the kill has left; it does after the last one in any case.</summary>
+    /// <summary>Apache's server also opens the killed server's data at this interval of rounds, and after the last round.</summary>
     private const int RoundsPerExchange = 25;
 
-    // Snapshots often, so that kills also fall into the writing of one and into the change of the log file, and deletions by the server itself.
+    // Frequent snapshots make kills also hit snapshot writes and log rollovers. Frequent container checks add deletes by the server.
     private static readonly Dictionary<string, string> Settings = new()
     {
         ["zookeeper.snapCount"] = "200",
@@ -30,7 +30,7 @@ public sealed class KillTests
     private string _parent = "";
 
     [Fact]
-    public async Task Every_acknowledged_write_is_there_in_order_after_a_kill()
+    public async Task Every_acknowledged_write_survives_a_kill_in_order()
     {
         int rounds = ProofScale.Of("COORDINATION_KILL_ROUNDS", quick: 5, middle: 6, full: 500);
         int seed = ProofSeed.Value;
@@ -51,7 +51,7 @@ public sealed class KillTests
             Task writing = Task.Run(() => WriteAsync(server, next, firstAcknowledged));
             await await Task.WhenAny(firstAcknowledged.Task, writing);
 
-            // The moment of the kill is what is random here; nothing is awaited by this delay.
+            // This delay only randomizes the moment of the kill. It does not wait for any event.
             await Task.Delay(random.Next(0, 250));
             await server.KillAsync();
             await writing;
@@ -85,7 +85,9 @@ public sealed class KillTests
         TestContext.Current.SendDiagnosticMessage($"{rounds} kills, {acknowledged} acknowledged creates, {mixed.Acknowledged} acknowledged changes of other kinds, {reaped} znodes deleted by the server");
     }
 
-    /// <summary>By now it is known which change in doubt has happened, so Apache's server must show exactly that.</summary>
+    /// <summary>
+    /// The outcome of the last unacknowledged change is known by now, so Apache's server must show exactly the same state.
+    /// </summary>
     private static async Task RequireSameAtApacheAsync(MixedHistory mixed, string directory, string where)
     {
         await using ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = directory }, TestContext.Current.CancellationToken);
@@ -94,7 +96,7 @@ public sealed class KillTests
         Assert.Contains("zk_digest_mismatches_count\t0\n", await apache.AskAsync("mntr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
-    /// <summary>Snapshots are taken all the time, and what they make superfluous goes; on a slow machine more writes are needed to see it.</summary>
+    /// <summary>Asserts that old snapshots are purged. A slow machine may need more writes before that happens.</summary>
     private static async Task RequireRetentionAsync(OwnServer server)
     {
         string directory = Path.Combine(server.DataDirectory, "version-2");
@@ -149,8 +151,8 @@ public sealed class KillTests
     }
 
     /// <summary>
-    /// The znodes are a gapless prefix of what was sent, at least as long as what was acknowledged, each made by the transaction its
-    /// acknowledgement named. Writes that were logged but not acknowledged count as acknowledged from here on.
+    /// Asserts that the znodes are a gapless prefix of the writes sent, and include every acknowledged write with its zxid. Writes that
+    /// were logged but not acknowledged count as acknowledged from now on.
     /// </summary>
     private async Task<int> VerifyAsync(OwnServer server, string where)
     {
@@ -174,7 +176,7 @@ public sealed class KillTests
         return names.Length;
     }
 
-    /// <summary>The transactions that created the znodes, asked for many at a time.</summary>
+    /// <summary>Returns the czxid of each znode, using pipelined reads.</summary>
     private async Task<List<long>> CreatedAsync(RawClient client, int count)
     {
         const int window = 100;

@@ -4,11 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>The SDK deletes its empty lock parents on Apache's server, whose own check runs only once a minute, beside Curator and kazoo.</summary>
+/// <summary>
+/// The SDK deletes its empty lock parents while Curator and kazoo use them. Apache's own container check runs only once a minute.
+/// </summary>
 public sealed class LockParentTests
 {
     [Fact]
-    public async Task Curator_and_kazoo_share_locks_whose_parents_come_and_go()
+    public async Task Curator_and_kazoo_share_locks_whose_parents_are_deleted_and_recreated()
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
         (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (scene.Client, scene[0], scene[1]);

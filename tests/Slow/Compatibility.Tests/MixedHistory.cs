@@ -7,9 +7,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// One session's changes of every kind, one at a time, and what must be there afterwards: containers, znodes with a time to live, ordinary
-/// ones under a quota, their data, stats and access lists. The change whose answer never came may have happened or not, and nothing else may.
-/// Beside them it leaves containers that are empty again and znodes that are outlived at once, for the server to delete.
+/// Makes random changes in one session, one at a time, and tracks the expected data, stats and ACLs of containers, znodes with a time to
+/// live, and ordinary znodes under a quota. Only the last unacknowledged change may have either outcome. It also leaves emptied containers
+/// and expired znodes for the server to delete.
 /// </summary>
 internal sealed class MixedHistory(string root, int seed)
 {
@@ -39,7 +39,7 @@ internal sealed class MixedHistory(string root, int seed)
         await MustAsync(client, OpCode.Create, new CreateRequest($"/zookeeper/quota{root}/zookeeper_stats", "count=0,bytes=0"u8.ToArray(), Acl.Open, CreateMode.Persistent));
     }
 
-    /// <summary>Changes one place after another until the connection breaks.</summary>
+    /// <summary>Changes random znodes until the connection breaks.</summary>
     public async Task RunAsync(EndPoint server)
     {
         try
@@ -61,7 +61,7 @@ internal sealed class MixedHistory(string root, int seed)
         }
     }
 
-    /// <summary>Holds every place against what was acknowledged, and the usage that the quota shows against what is there.</summary>
+    /// <summary>Compares every znode with the acknowledged changes, and the quota's usage with the znodes that exist.</summary>
     public async Task VerifyAsync(RawClient client, string where)
     {
         for (int place = 0; place < Places; place++)
@@ -86,11 +86,11 @@ internal sealed class MixedHistory(string root, int seed)
         await RequireUsageAsync(client, where);
     }
 
-    /// <summary>Waits until the server has deleted everything that was left for it.</summary>
-    /// <returns>How much that was.</returns>
+    /// <summary>Waits until the server has deleted all emptied containers and expired znodes.</summary>
+    /// <returns>The number of those znodes.</returns>
     public async Task<int> RequireReapedAsync(RawClient client)
     {
-        // With a slow disk a few short lives may have left nothing.
+        // With a slow disk, the server may have been killed each time before any were created.
         await LeaveAsync(client, "last");
         string[] there = [];
         await Eventually.HoldsAsync(
@@ -105,7 +105,7 @@ internal sealed class MixedHistory(string root, int seed)
         return _leftovers.Count;
     }
 
-    /// <summary>Only a container that has had a child is deleted. If the server dies half-way, what is there may stay.</summary>
+    /// <summary>The server deletes only containers that have had a child, so a container may remain if the server dies partway.</summary>
     private async Task LeaveAsync(RawClient client, string name)
     {
         string container = $"{Beside}/c{name}";
@@ -117,7 +117,7 @@ internal sealed class MixedHistory(string root, int seed)
         _leftovers.Add("t" + name);
     }
 
-    /// <summary>Nobody else changes anything below the root, so the usage is known at any time.</summary>
+    /// <summary>No other client writes under the root, so the expected usage is always known.</summary>
     private async Task RequireUsageAsync(RawClient client, string where)
     {
         RawReply reply = await client.CallAsync(OpCode.GetData, new GetDataRequest($"/zookeeper/quota{root}/zookeeper_stats", Watch: false));
@@ -150,7 +150,7 @@ internal sealed class MixedHistory(string root, int seed)
     {
         byte[] data = Data();
 
-        // Clients do not see of what kind a znode is; the digest, which every start checks, covers it.
+        // Clients cannot see a znode's kind. The digest covers it, and every start checks the digest.
         Attempt attempt = new(path, zxid => new Expected(zxid, zxid, 0, 0, 0, Convert.ToHexString(data), Text(Acl.Open)));
         return _random.Next(3) switch
         {
@@ -160,7 +160,7 @@ internal sealed class MixedHistory(string root, int seed)
         };
     }
 
-    /// <summary>Until the answer is there, the change is in doubt.</summary>
+    /// <summary>Sends a change. Its outcome counts as unknown until the response arrives.</summary>
     private async Task TryAsync<TRequest>(RawClient client, OpCode operation, TRequest request, Attempt attempt)
         where TRequest : IJuteRecord<TRequest>
     {
@@ -210,7 +210,7 @@ internal sealed class MixedHistory(string root, int seed)
     }
 
     /// <param name="Path">The znode that is changed.</param>
-    /// <param name="Outcome">What it is afterwards, given the transaction that did it.</param>
+    /// <param name="Outcome">Returns the znode's state after the change, given the change's zxid.</param>
     private sealed record Attempt(string Path, Func<long, Expected?> Outcome);
 
     private sealed record Expected(long Czxid, long Mzxid, int Version, int Aversion, long Owner, string Data, string Acl);

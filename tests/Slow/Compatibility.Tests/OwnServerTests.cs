@@ -2,11 +2,11 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Our server as a process.</summary>
+/// <summary>Tests the fixture that runs the Coordination server as a process.</summary>
 public sealed class OwnServerTests
 {
     [Fact]
-    public async Task Our_server_starts_answers_dies_and_comes_back_on_its_port()
+    public async Task The_server_responds_on_the_same_port_after_a_kill_and_restart()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using OwnServer server = await OwnServer.StartAsync(cancellationToken: cancellationToken);

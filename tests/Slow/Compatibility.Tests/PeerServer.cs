@@ -4,20 +4,20 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Whose server a test has, and where it runs.</summary>
+/// <summary>The server that a test uses.</summary>
 public enum PeerServerKind
 {
-    /// <summary>Ours, in the process of the test.</summary>
+    /// <summary>Coordination, in the test process.</summary>
     Embedded,
 
-    /// <summary>Ours, in a process of its own.</summary>
+    /// <summary>Coordination, in its own process.</summary>
     Program,
 
-    /// <summary>Apache's.</summary>
+    /// <summary>Apache ZooKeeper.</summary>
     Apache,
 }
 
-/// <summary>Apache's server or ours, and a client of it.</summary>
+/// <summary>An Apache or Coordination server, with a client.</summary>
 internal sealed class PeerServer : IAsyncDisposable
 {
     private readonly IAsyncDisposable _server;
@@ -33,10 +33,10 @@ internal sealed class PeerServer : IAsyncDisposable
 
     public CoordinationClient Client { get; }
 
-    /// <summary>Ours in the process of the test; null for any other.</summary>
+    /// <summary>The embedded server, or null for the other kinds.</summary>
     public EmbeddedServer? Embedded => _server as EmbeddedServer;
 
-    /// <summary>Its process; null if that is the test's.</summary>
+    /// <summary>The server's process, or null if it is embedded.</summary>
     public RunningProcess? Process => (_server as ServerProcess)?.Process;
 
     public static Task<PeerServer> StartAsync(bool apache) => StartAsync(apache ? PeerServerKind.Apache : PeerServerKind.Embedded);

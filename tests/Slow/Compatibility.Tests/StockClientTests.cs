@@ -2,7 +2,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Stock clients do not notice that the server is ours. The same scripts run against Apache's, which proves the scripts.</summary>
+/// <summary>
+/// Stock clients work unchanged with the Coordination server. The same scripts run against Apache's server, which validates them.
+/// </summary>
 public sealed class StockClientTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -74,7 +76,7 @@ public sealed class StockClientTests
         await using ServerProcess server = await StartAsync(own);
         await using RunningProcess shell = RunningProcess.Start(Peers.CClient, [server.ConnectionString]);
 
-        // This shell answers through callbacks: a command goes in when the one before has been answered.
+        // This shell prints results from callbacks, so each command is sent only after the previous result.
         await AnswersAsync(shell, "", "Watcher SESSION_EVENT state = CONNECTED_STATE");
         await AnswersAsync(shell, "create /c\n", "Creating [/c] node", "[/c]: rc = 0");
         await AnswersAsync(shell, "create +e /c/ephemeral\n", "[/c/ephemeral]: rc = 0");

@@ -4,9 +4,9 @@ using System.Text.RegularExpressions;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// What a shell printed, without what must differ between two servers: zxids and ids of sessions become their order of appearance, times,
-/// ports and noise of the shell's own go. Watch events, which come when they come, stand behind the rest in their own order. What the client
-/// tells itself as it closes goes too: it does not wait for that, and may be gone before it is printed.
+/// Normalizes a shell's output so that two servers can be compared. Zxids and session IDs are numbered in order of appearance, and times,
+/// ports and the shell's own messages are removed. Watch events are asynchronous, so they are moved to the end. The client's own closing
+/// events are removed, because it may exit before it prints them.
 /// </summary>
 internal static partial class Transcript
 {
@@ -21,14 +21,14 @@ internal static partial class Transcript
         text = Identifiers().Replace(text, found => Name(names, found));
         MatchCollection events = Events().Matches(text);
 
-        // The banner and its event are printed one after the other, and what another thread prints may come between.
+        // The banner and its event are printed separately, so another thread's output can come between them.
         text = Events().Replace(text, "").Replace("WATCHER::", "", StringComparison.Ordinal);
         text = BlankLines().Replace(text, "\n");
         IEnumerable<string> told = events.Select(static found => found.Groups["event"].Value).Where(static line => !OwnEvent().IsMatch(line));
         return $"{text.Trim()}\n--- events\n{string.Join('\n', told)}";
     }
 
-    /// <summary>Zero stays what it is.</summary>
+    /// <summary>Replaces an identifier with a stable name. Zero is kept.</summary>
     private static string Name(Dictionary<string, string> names, Match found)
     {
         string value = found.Groups["value"].Value;

@@ -2,10 +2,13 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>The shells of Apache's clients print the same over our server as over Apache's, for every command they have.</summary>
+/// <summary>Apache's client shells print the same output for every command, whether they use Apache's server or Coordination's.</summary>
 public sealed class TranscriptTests
 {
-    /// <summary>Every command of the shell with every option it has, well used and not. SERVER stands for the address, FILE for a file of members.</summary>
+    /// <summary>
+    /// Every command of the shell with every option, used correctly and incorrectly. SERVER is replaced by the address, and FILE by a file
+    /// of members.
+    /// </summary>
     private static readonly string[] ShellCommands =
     [
         "create /t data", "create /t again", "create -e /t/e x", "create -s /t/s y", "create -e -s /t/es z", "create -c /t/c",
@@ -33,8 +36,8 @@ public sealed class TranscriptTests
     ];
 
     /// <summary>
-    /// Every command of the C client's shell, in both of its forms, but "od": it floods the server with answers that nobody waits for, and
-    /// they are printed among those of later commands.
+    /// Every command of the C client's shell, synchronous and asynchronous. "od" is left out, because it floods the server with requests
+    /// whose results are printed among those of later commands.
     /// </summary>
     private static readonly string[] CommandsOfC =
     [
@@ -67,14 +70,14 @@ public sealed class TranscriptTests
     [InlineData("a\nb\n\nWATCHER::\n\nWatchedEvent one\nc\n")]
     [InlineData("a\n\nWATCHER::\nb\n\nWatchedEvent one\nc\n")]
     [InlineData("a\nb\n\nWATCHER::\nc\n\nWatchedEvent one\n")]
-    public void An_event_may_be_printed_at_any_time(string output) =>
+    public void Normalization_moves_events_to_the_end(string output) =>
         Assert.Equal("a\nb\nc\n--- events\nWatchedEvent one", Transcript.Normalize(output, 1));
 
     [Theory]
     [InlineData("a\n\nWATCHER::\n\nWatchedEvent one\n")]
     [InlineData("a\n\nWATCHER::\n\nWatchedEvent one\n\nWATCHER::\n\nWatchedEvent state:Closed type:None path:null\n")]
     [InlineData("a\n\nWATCHER::\n\nWatchedEvent state:Disconnected type:None path:null\n\nWATCHER::\n\nWatchedEvent one\n")]
-    public void What_a_client_tells_itself_as_it_closes_may_be_missing(string output) =>
+    public void Normalization_removes_the_clients_closing_events(string output) =>
         Assert.Equal("a\n--- events\nWatchedEvent one", Transcript.Normalize(output, 1));
 
     private static async Task<string> ShellAsync(bool own)
@@ -95,10 +98,9 @@ public sealed class TranscriptTests
     }
 
     /// <summary>
-    /// One command at a time. Behind each goes a create that must fail, whose answer tells that those before it are printed; the answer to
-    /// a question would not, because the shell's main thread prints that itself.
-    /// The shell's two threads write as they please, so the lines of one command are compared as a set. All of it goes to standard error but
-    /// the ids of sessions, which the shell keeps back until it ends.
+    /// Runs one command at a time, each followed by a create that must fail. That result shows that all earlier results are printed. A read
+    /// would not, because the main thread prints its result itself. The shell's two threads interleave their output, so each command's
+    /// lines are sorted. All output goes to standard error, except the session IDs, which the shell buffers until it exits.
     /// </summary>
     private static async Task<string> ShellOfCAsync(bool own)
     {

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Crowds;
 
-/// <summary>One process of each language, each replaced by a new one when it is killed.</summary>
+/// <summary>Runs one client process per language, and replaces each one that is killed.</summary>
 internal sealed class CrowdProcesses : IAsyncDisposable
 {
     private readonly PeerServer _server;
@@ -12,11 +12,11 @@ internal sealed class CrowdProcesses : IAsyncDisposable
     private readonly Dictionary<string, RunningProcess> _running = new(StringComparer.Ordinal);
     private int _generation;
 
-    /// <summary>Starts them.</summary>
-    /// <param name="server">The server.</param>
-    /// <param name="referee">The referee.</param>
-    /// <param name="port">Its port.</param>
-    /// <param name="leases">Of the semaphore.</param>
+    /// <summary>Starts the processes.</summary>
+    /// <param name="server">The server that they connect to.</param>
+    /// <param name="referee">The checker that they report to.</param>
+    /// <param name="port">The referee's port.</param>
+    /// <param name="leases">The semaphore's number of leases.</param>
     public CrowdProcesses(PeerServer server, Referee referee, int port, int leases)
     {
         (_server, _referee) = (server, referee);
@@ -40,17 +40,16 @@ internal sealed class CrowdProcesses : IAsyncDisposable
         StartAll();
     }
 
-    /// <summary>Who lives now.</summary>
+    /// <summary>The running processes.</summary>
     public IReadOnlyList<(string Name, RunningProcess Process)> All => [.. _running.Select(static pair => (pair.Key, pair.Value))];
 
-    /// <summary>Their names.</summary>
+    /// <summary>The names of the running processes.</summary>
     public IEnumerable<string> Names => _running.Keys;
 
     /// <summary>
-    /// Kills each process while it is in somewhere, and starts others. An embedded server ends their sessions at once, any other after the timeout.
+    /// Kills each process while it is inside a section, and starts replacements. An embedded server expires their sessions at once, and any
+    /// other server after the timeout.
     /// </summary>
-    /// <param name="patience">How long anything of it may take.</param>
-    /// <returns>A task.</returns>
     public async Task KillAllAsync(TimeSpan patience)
     {
         foreach ((string name, RunningProcess process) in All)
@@ -74,9 +73,7 @@ internal sealed class CrowdProcesses : IAsyncDisposable
         StartAll();
     }
 
-    /// <summary>Lets all come to their end.</summary>
-    /// <param name="patience">How long that may take.</param>
-    /// <returns>Completes when everything of theirs is given back.</returns>
+    /// <summary>Asks all processes to finish, and waits until they have released everything.</summary>
     public async Task EndAsync(TimeSpan patience)
     {
         foreach ((_, RunningProcess process) in All)

@@ -7,20 +7,19 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Crowds;
 
 /// <summary>
-/// Curator 5.4, kazoo 2.8 and our recipes on the same znodes, all at once: locks, reader-writer locks, semaphores, latch and selector, counts,
-/// long counters and shared values, a gate, and discovery; kazoo has part of them, and locks with its own names, which Curator does not
-/// see. Processes of every language are killed and stopped
-/// (SIGSTOP), and a client of ours cut off, in the middle of what they do.
+/// Runs Curator 5.4, kazoo 2.8 and Coordination's recipes concurrently on the same znodes: locks, reader-writer locks, semaphores, both
+/// kinds of election, counters, shared values, a barrier and discovery. kazoo runs some of them, plus locks with its own naming, which
+/// Curator ignores. Meanwhile, processes of every language are killed and paused (SIGSTOP), and one Coordination client is disconnected.
 /// </summary>
 public sealed class CrowdTests
 {
     private const int Leases = 3;
     private const int KazooVisitors = 7;
 
-    /// <summary>How often everybody has to get in between two disturbances.</summary>
+    /// <summary>How often each visitor must enter its section between two faults.</summary>
     private static readonly int Turns = ProofScale.Of(1, 1, 3);
 
-    /// <summary>Shorter than any session here lives: who stands still goes on holding.</summary>
+    /// <summary>Shorter than any session timeout here, so a paused holder keeps its lock.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     private static readonly string[] Queues =
@@ -33,7 +32,7 @@ public sealed class CrowdTests
     [InlineData(PeerServerKind.Embedded)]
     [InlineData(PeerServerKind.Program)]
     [InlineData(PeerServerKind.Apache)]
-    public async Task Under_kills_and_pauses_nobody_overlaps_nobody_starves_and_nothing_is_lost(PeerServerKind kind)
+    public async Task Kills_and_pauses_cause_no_overlap_no_starvation_and_no_lost_update(PeerServerKind kind)
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(kind);
@@ -51,7 +50,7 @@ public sealed class CrowdTests
         await using var members = new CrowdProcesses(server, referee, listener.Port, Leases);
         await EverybodyGetsInAsync(referee);
 
-        // The program differs from the embedded server by the pauses alone.
+        // The server process needs fewer rounds, because only the server's pauses distinguish it from the embedded server.
         int rounds = ProofScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
         for (int round = 1; round <= rounds; round++)
         {
@@ -85,7 +84,7 @@ public sealed class CrowdTests
         Assert.Empty(referee.Faults);
     }
 
-    /// <summary>Those who live are listed, and those who were killed are not.</summary>
+    /// <summary>Waits until the directory lists exactly the running processes.</summary>
     private static async Task UntilListedAsync(CoordinationClient client, string[] names)
     {
         IServiceDirectory directory = client.CreateServiceDirectory("/crowd/services");
@@ -101,7 +100,7 @@ public sealed class CrowdTests
     }
 
     /// <summary>
-    /// Cuts a client of ours off while everybody who holds something over it goes on holding, until it must presume it lost.
+    /// Black-holes a Coordination client while its holders stay in their sections, until the client presumes its session lost.
     /// </summary>
     private static async Task CutOffAsync(FaultProxy proxy, CoordinationClient client, Referee referee, OwnCrowd crowd)
     {
@@ -119,7 +118,7 @@ public sealed class CrowdTests
         proxy.Heal();
     }
 
-    /// <summary>Stops a process while it holds something. Whoever came in beside it would be seen.</summary>
+    /// <summary>Pauses a process while it holds a lock. The referee would detect any other holder that entered meanwhile.</summary>
     private static async Task PauseAsync(Referee referee, RunningProcess process, string name)
     {
         var inside = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);

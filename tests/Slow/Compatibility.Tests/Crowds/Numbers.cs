@@ -5,8 +5,8 @@ using Coordination.Recipes;
 namespace Coordination.Compatibility.Tests.Crowds;
 
 /// <summary>
-/// What the crowd counts on: a count of four bytes, one of eight, and a text. In the end there is at least what is known to have been added,
-/// and no more than what was begun: of a process that was killed nobody knows the last addition.
+/// The numbers that the crowd increments: a 32-bit count, a 64-bit counter and a text. Each final value must lie between the completed and
+/// the started additions, because a killed process's last addition is unknown.
 /// </summary>
 internal sealed class Numbers : IAsyncDisposable
 {
@@ -21,9 +21,7 @@ internal sealed class Numbers : IAsyncDisposable
         _value = client.CreateSharedText("/crowd/value");
     }
 
-    /// <summary>Writes them first: kazoo would create them empty, which Curator cannot read.</summary>
-    /// <param name="client">A client that nothing disturbs.</param>
-    /// <returns>The numbers, all zero.</returns>
+    /// <summary>Initializes the numbers to zero. kazoo would create them empty, which Curator cannot read.</summary>
     public static async Task<Numbers> StartAsync(CoordinationClient client)
     {
         var numbers = new Numbers(client);
@@ -33,9 +31,7 @@ internal sealed class Numbers : IAsyncDisposable
         return numbers;
     }
 
-    /// <summary>Compares them with what the referee was told.</summary>
-    /// <param name="referee">The referee.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Asserts that each number matches the additions that were reported to the referee.</summary>
     public async Task AreRightAsync(Referee referee)
     {
         IsRight("long", await _long.GetAsync());

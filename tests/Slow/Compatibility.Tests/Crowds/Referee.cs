@@ -3,10 +3,10 @@ using Coordination.Proof.Worker.Visitors;
 namespace Coordination.Compatibility.Tests.Crowds;
 
 /// <summary>
-/// Sees everybody who enters and leaves the guarded sections, in whatever process, and knows who may be in together. Entering is reported
-/// by a holder and answered before it goes on, so two who are in at once cannot be missed.
+/// Checks mutual exclusion across all processes. A holder reports that it has entered and waits for the acknowledgement before it
+/// continues, so no overlap can be missed.
 /// </summary>
-/// <param name="leases">How many may be in the semaphore's section.</param>
+/// <param name="leases">The semaphore's number of leases.</param>
 internal sealed class Referee(int leases) : IReferee
 {
     private const string Gate = "gate";
@@ -22,7 +22,7 @@ internal sealed class Referee(int leases) : IReferee
     private int _closings;
     private int _closed;
 
-    /// <summary>Everything that must not happen.</summary>
+    /// <summary>The violations that it has observed.</summary>
     public IReadOnlyList<string> Faults
     {
         get
@@ -32,37 +32,35 @@ internal sealed class Referee(int leases) : IReferee
         }
     }
 
-    /// <summary>How often something was begun in a section, and how often it is known to have been done.</summary>
-    /// <param name="section">The section.</param>
-    /// <returns>Both numbers.</returns>
+    /// <summary>Returns how many operations were started in a section, and how many are known to have completed.</summary>
     public (int Begun, int Done) WorkIn(string section)
     {
         lock (_gate)
             return _work.GetValueOrDefault(section);
     }
 
-    /// <summary>The gate has been closed: who comes to it from now on gets through only when it has been opened.</summary>
+    /// <summary>Records that the barrier is closed. A visitor that arrives from now on must not pass until it opens.</summary>
     public void CloseGate()
     {
         lock (_gate)
             _closed = ++_closings;
     }
 
-    /// <summary>The gate is about to be opened.</summary>
+    /// <summary>Records that the barrier is about to open.</summary>
     public void OpenGate()
     {
         lock (_gate)
             _closed = 0;
     }
 
-    /// <summary>Somebody contends from now on; who never gets in starves.</summary>
+    /// <summary>Registers a visitor. A registered visitor that never enters counts as starved.</summary>
     public void Join(Visitor visitor)
     {
         lock (_gate)
             _visits[visitor] = 0;
     }
 
-    /// <summary>Somebody contends no more, whether it is in or not.</summary>
+    /// <summary>Unregisters a visitor, whether or not it is inside.</summary>
     public void Forget(Visitor visitor)
     {
         lock (_gate)
@@ -73,8 +71,7 @@ internal sealed class Referee(int leases) : IReferee
         }
     }
 
-    /// <summary>A process has been killed: nobody of it is in any more, whatever it may still have said before.</summary>
-    /// <param name="process">The process.</param>
+    /// <summary>Records that a process was killed. Its visitors are removed, and its late reports are ignored.</summary>
     public void Bury(string process)
     {
         lock (_gate)
@@ -85,10 +82,11 @@ internal sealed class Referee(int leases) : IReferee
         }
     }
 
-    /// <summary>Somebody has got in.</summary>
-    /// <param name="visitor">Who.</param>
-    /// <param name="exclusive">Whether nobody else may be in.</param>
-    /// <param name="believes">Whether it still takes itself for a holder; a holder that has been told of its loss is none.</param>
+    /// <summary>Records that a visitor has entered its section.</summary>
+    /// <param name="visitor">The visitor.</param>
+    /// <param name="exclusive">Whether the section must have no other visitor.</param>
+    /// <param name="believes">Returns whether the visitor still considers itself a holder. It is false once the visitor knows of its
+    /// loss.</param>
     public void Enter(Visitor visitor, bool exclusive, Func<bool> believes)
     {
         Action? ambush = null;
@@ -113,14 +111,14 @@ internal sealed class Referee(int leases) : IReferee
         ambush?.Invoke();
     }
 
-    /// <summary>A writer that is in goes on as a reader.</summary>
+    /// <summary>Records that a writer continues as a reader.</summary>
     public void Downgrade(Visitor visitor)
     {
         lock (_gate)
             _inside[visitor] = _inside[visitor] with { Exclusive = false };
     }
 
-    /// <summary>Somebody is about to release.</summary>
+    /// <summary>Records that a visitor is about to release.</summary>
     public void Leave(Visitor visitor)
     {
         lock (_gate)
@@ -141,20 +139,20 @@ internal sealed class Referee(int leases) : IReferee
 
     Task IReferee.LeaveAsync(Visitor visitor) => At(() => Leave(visitor));
 
-    /// <summary>Does something at the moment when a process has got in somewhere, before it learns of the answer.</summary>
-    /// <param name="process">The process.</param>
-    /// <param name="holding">Whether it must be something that nobody else may hold.</param>
-    /// <param name="onEntering">What to do.</param>
+    /// <summary>Runs an action when a process next enters a section, before the process receives the acknowledgement.</summary>
+    /// <param name="process">The process name.</param>
+    /// <param name="holding">Whether only an exclusive section triggers the action.</param>
+    /// <param name="onEntering">The action.</param>
     public void Ambush(string process, bool holding, Action onEntering)
     {
         lock (_gate)
             _ambush = (process, holding, onEntering);
     }
 
-    /// <summary>Waits until everybody who contends has got in so many times from now on.</summary>
-    /// <param name="times">How many times.</param>
-    /// <param name="visitors">How many there must be.</param>
-    /// <param name="patience">After this somebody has starved.</param>
+    /// <summary>Waits until every visitor has entered its section a number of times from now on.</summary>
+    /// <param name="times">The number of entries per visitor.</param>
+    /// <param name="visitors">The expected number of visitors.</param>
+    /// <param name="patience">The timeout after which a visitor counts as starved.</param>
     public async Task EverybodyGetsInAsync(int times, int visitors, TimeSpan patience)
     {
         lock (_gate)

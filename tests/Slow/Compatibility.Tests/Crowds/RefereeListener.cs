@@ -4,7 +4,7 @@ using Coordination.Proof.Worker.Visitors;
 
 namespace Coordination.Compatibility.Tests.Crowds;
 
-/// <summary>The referee's port for visitors in other processes. The end of a connection is the end of its visitor, killed or not.</summary>
+/// <summary>Accepts the referee connections of visitors in other processes. A visitor is removed when its connection closes.</summary>
 internal sealed class RefereeListener : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -43,7 +43,7 @@ internal sealed class RefereeListener : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The test is over.
+            // The listener was disposed.
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class RefereeListener : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // Killed, or the test is over.
+            // The visitor was killed, or the listener was disposed.
         }
         finally
         {

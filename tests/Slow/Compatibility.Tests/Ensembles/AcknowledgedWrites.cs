@@ -6,18 +6,19 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Somebody who creates znodes one behind the other with a full pipeline, through whatever member lets it, and remembers what was acknowledged
-/// under which transaction.
+/// A client that creates znodes with a full pipeline through any available member, and records the zxid of each acknowledged write.
 /// </summary>
-/// <param name="ensemble">The members.</param>
-/// <param name="number">Its number.</param>
-/// <param name="window">How many may be on their way.</param>
+/// <param name="ensemble">The ensemble.</param>
+/// <param name="number">The writer's number.</param>
+/// <param name="window">The maximum number of requests in flight.</param>
 internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, int window)
 {
-    /// <summary>Digits of a connection's number. Where a server refuses at once there are hundreds of them in a round.</summary>
+    /// <summary>
+    /// The number of digits in a connection's number. A server that rejects connections at once causes hundreds per round.
+    /// </summary>
     private const int RunLength = 7;
 
-    /// <summary>What is written stays for so many rounds, and faults. Kept for ever, it would make each round slower than the one before.</summary>
+    /// <summary>The number of rounds for which written znodes are kept. Keeping all of them would make each round slower.</summary>
     private const int RoundsKept = 3;
 
     private readonly Queue<(string Parent, List<(string Name, long Zxid)> Acknowledged)> _kept = new();
@@ -30,7 +31,7 @@ internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, i
 
     private string Parent => $"/writes-{number}-{_round}";
 
-    /// <summary>Begins a round under a parent of its own.</summary>
+    /// <summary>Starts a round, which writes under its own parent znode.</summary>
     public async Task BeginAsync(SteadySession session, int round)
     {
         if (_kept.Count == RoundsKept)
@@ -40,7 +41,7 @@ internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, i
         await session.HaveAsync(Parent);
     }
 
-    /// <summary>Writes until it is enough.</summary>
+    /// <summary>Writes until cancelled.</summary>
     public async Task RunAsync(CancellationToken enough)
     {
         while (!enough.IsCancellationRequested)
@@ -61,17 +62,16 @@ internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, i
             }
             catch (Exception e) when (e is SocketException or IOException or TimeoutException or OperationCanceledException or ObjectDisposedException)
             {
-                // Nobody knows what became of what was on its way. Without a pause, refusals would keep a core from those who elect.
+                // The requests in flight have an unknown outcome. The delay keeps rejected connections from starving the election of CPU.
                 await Task.Delay(5, CancellationToken.None);
             }
         }
     }
 
     /// <summary>
-    /// Everything that was acknowledged is there, with its data, made by the transaction that was named, and what one connection has written is there without
-    /// a gap.
+    /// Asserts that every acknowledged znode exists with its data and zxid, and that each connection's writes have no gap.
     /// </summary>
-    /// <returns>All znodes with their transactions.</returns>
+    /// <returns>The path and zxid of every znode.</returns>
     public async Task<IEnumerable<string>> VerifyAsync(RawClient client, string where)
     {
         string[] names = await EnsembleLook.ChildrenAsync(client, Parent);
@@ -82,7 +82,7 @@ internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, i
         Dictionary<string, long> there = names.Zip(znodes).ToDictionary(static pair => pair.First, static pair => pair.Second.Stat.Czxid, StringComparer.Ordinal);
         foreach ((string name, long zxid) in _acknowledged)
         {
-            // The message has all that the members have ever said: it is not made for each of thousands of writes.
+            // The message contains the members' whole output, so it is built only on failure.
             if (!there.TryGetValue(name, out long czxid) || czxid != zxid)
                 Assert.Fail($"{where}: {Parent}/{name} was acknowledged as {zxid:x}, is {(czxid == 0 ? "not there" : $"{czxid:x}")}\n{ensemble}");
         }
@@ -92,7 +92,7 @@ internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, i
         return there.Select(entry => $"{Parent}/{entry.Key} {entry.Value:x}");
     }
 
-    /// <summary>Up to now all of it must have been there.</summary>
+    /// <summary>Asserts that the oldest round's writes still exist, and then deletes them.</summary>
     private async Task RemoveOldestAsync(SteadySession session)
     {
         (string parent, List<(string Name, long Zxid)> acknowledged) = _kept.Dequeue();

@@ -5,8 +5,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// One of Apache's servers comes back with a write that nobody else ever had, to a leader of ours. Were its log cut, it would find the write again
-/// in a snapshot, or at its next start (ZOOKEEPER-4837): it gets a whole snapshot instead, which reaches beyond.
+/// An Apache server with an uncommitted write that no other member has rejoins a Coordination leader. Truncating its log would not be
+/// enough, because it can recover the write from a snapshot or at its next start (ZOOKEEPER-4837). The leader therefore sends it a full,
+/// newer snapshot.
 /// </summary>
 public sealed class ApacheAheadTests
 {
@@ -15,7 +16,7 @@ public sealed class ApacheAheadTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_only_one_of_Apaches_has_is_forgotten_there_for_good()
+    public async Task An_uncommitted_write_on_an_Apache_member_stays_discarded_across_restarts()
     {
         Peers.Require(Peer.Apache);
         ProgramEnsembleOptions options = new()
@@ -54,7 +55,9 @@ public sealed class ApacheAheadTests
         Assert.Contains("Snapshot from", leader.ToString(), StringComparison.Ordinal);
     }
 
-    /// <summary>Ours are faster at the start. Of two with the same history the higher number wins.</summary>
+    /// <summary>
+    /// Makes the last member the leader. Coordination servers start faster, but with equal histories the highest ID wins.
+    /// </summary>
     private static async Task LetLeadAsync(ProgramEnsemble ensemble, ProgramMember last)
     {
         ProgramMember leader = await ensemble.ServesAsync(Cancellation);

@@ -5,7 +5,8 @@ using Xunit.Sdk;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Members are killed, stopped and frozen under load: no acknowledged write is lost, trees are one, ephemerals are exact, watches fire once.
+/// Kills, stops and pauses members under load. No acknowledged write may be lost, all members must have the same tree and the right
+/// ephemerals, and each watch must fire once.
 /// </summary>
 public sealed class EnsembleKillTests
 {
@@ -20,7 +21,7 @@ public sealed class EnsembleKillTests
     private static readonly MemberFault[] Anything = [.. Cuts, .. Faults];
 
     [Fact]
-    public async Task What_was_acknowledged_outlives_any_and_all_members()
+    public async Task Acknowledged_writes_survive_the_failure_of_any_or_all_members()
     {
         int rounds = ProofScale.Of("COORDINATION_ENSEMBLE_ROUNDS", quick: 2, middle: 7, full: 200);
         ProgramEnsembleOptions options = new()
@@ -33,7 +34,7 @@ public sealed class EnsembleKillTests
     }
 
     [Fact]
-    public async Task What_was_acknowledged_outlives_a_divided_network()
+    public async Task Acknowledged_writes_survive_network_partitions()
     {
         int rounds = ProofScale.Of("COORDINATION_DIVIDED_ROUNDS", quick: 1, middle: 2, full: 200);
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
@@ -47,7 +48,7 @@ public sealed class EnsembleKillTests
         await RunAsync(options, rounds, window: 8, static (round, random) => round <= Cuts.Length ? Cuts[round - 1] : Anything[random.Next(Anything.Length)]);
     }
 
-    /// <summary>Apache's servers alone are there to compare with: their first loss ends the rounds, is reported, and is no failure.</summary>
+    /// <summary>An all-Apache ensemble runs only for comparison. Its first loss is reported and ends the run without failing it.</summary>
     internal static async Task RunAsync(ProgramEnsembleOptions options, int rounds, int window, Func<int, Random, MemberFault> choose)
     {
         string what = $"kill rounds, {string.Join(' ', options.Kinds)}{(options.Network is null ? "" : " in a network that is divided")}";
@@ -74,7 +75,7 @@ public sealed class EnsembleKillTests
         ProofReport.Line($"{what}: {rounds}, seed {seed}, {work.Acknowledged} acknowledged writes, {work.Fired} watches fired");
     }
 
-    /// <summary>A request that is never answered is a loss as well, unless it is the test that was cancelled.</summary>
+    /// <summary>An unanswered request also counts as a loss, unless the test itself was cancelled.</summary>
     private static bool IsLoss(Exception e) =>
         e is XunitException or IOException or SocketException or TimeoutException or InvalidOperationException
         || (e is OperationCanceledException && !TestContext.Current.CancellationToken.IsCancellationRequested);

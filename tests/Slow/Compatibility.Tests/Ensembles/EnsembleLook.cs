@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>What members of an ensemble show, and whether they show the same.</summary>
+/// <summary>Reads the state of an ensemble's members and compares it.</summary>
 internal static class EnsembleLook
 {
     private const int Window = 100;
@@ -34,13 +34,13 @@ internal static class EnsembleLook
         return client!;
     }
 
-    /// <summary>A hundred bytes that no other path has: what is mixed up on its way between two kinds of servers shows.</summary>
+    /// <summary>Returns 100 bytes that are unique to a path, so that data mixed up between servers is detected.</summary>
     public static byte[] DataOf(string path) => Encoding.UTF8.GetBytes(path.PadLeft(100, '.'));
 
-    /// <summary>The request for a persistent znode with such data.</summary>
+    /// <summary>Returns the request for a persistent znode with the data of <see cref="DataOf"/>.</summary>
     public static CreateRequest Create(string path) => new(path, DataOf(path), Acl.Open, CreateMode.Persistent);
 
-    /// <summary>Creates a znode; it must not be there.</summary>
+    /// <summary>Creates a znode, and asserts that the create succeeded.</summary>
     public static async Task CreateAsync(RawClient client, string path, CreateMode mode = CreateMode.Persistent)
     {
         RawReply reply = await client.CallAsync(OpCode.Create, new CreateRequest(path, DataOf(path), Acl.Open, mode));
@@ -61,14 +61,14 @@ internal static class EnsembleLook
         }
     }
 
-    /// <summary>Makes a member catch up with what is committed.</summary>
+    /// <summary>Waits until the client's member has applied all committed transactions.</summary>
     public static async Task SyncAsync(RawClient client)
     {
         RawReply reply = await client.CallAsync(OpCode.Sync, new SyncRequest("/"));
         Assert.Equal(ErrorCode.Ok, reply.Header.Error);
     }
 
-    /// <summary>The children of a znode, in order; none if it is not there.</summary>
+    /// <summary>Returns the sorted children of a znode, or none if it does not exist.</summary>
     public static async Task<string[]> ChildrenAsync(RawClient client, string path)
     {
         RawReply reply = await client.CallAsync(OpCode.GetChildren, new GetChildrenRequest(path, Watch: false));
@@ -84,7 +84,7 @@ internal static class EnsembleLook
     public static async Task<List<ZnodeStat>> StatsAsync(RawClient client, IReadOnlyList<string> paths) =>
         (await ReadAsync(client, paths)).ConvertAll(static znode => znode.Stat);
 
-    /// <summary>All znodes below one, with what the transactions that made them have left: path, stat, data and access list.</summary>
+    /// <summary>Describes every znode under a root by its path, stat, data and ACL.</summary>
     public static async Task<List<string>> TreeAsync(RawClient client, string root)
     {
         List<string> found = [];
@@ -97,7 +97,7 @@ internal static class EnsembleLook
             List<RawReply> lists = await AskAllAsync(client, OpCode.GetAcl, paths, static path => new GetAclRequest(path));
             for (int i = 0; i < paths.Length; i++)
             {
-                // What lies below /zookeeper is each server's own.
+                // The znodes under /zookeeper can differ between servers.
                 if (paths[i] == "/zookeeper")
                     continue;
 
@@ -111,7 +111,9 @@ internal static class EnsembleLook
         return found;
     }
 
-    /// <summary>Whatever our members leave, a server of Apache's can go on with; nobody may write meanwhile.</summary>
+    /// <summary>
+    /// Asserts that Apache's server reads the same tree from each Coordination member's data. No client may write meanwhile.
+    /// </summary>
     public static async Task ApacheOpensAllAsync(ProgramEnsemble ensemble)
     {
         foreach (ProgramMember member in ensemble.Members.Where(static member => member.Kind == MemberKind.Own))
@@ -129,10 +131,10 @@ internal static class EnsembleLook
     }
 
     /// <summary>
-    /// Waits until all members of ours have the same tree, by the digests that they show at equal transactions. Those of Apache's servers are
-    /// wrong at times, also among themselves (3.8.0: after a follower was killed and has come back).
+    /// Asserts that all Coordination members report equal digests at equal zxids. Apache members are excluded, because their digests can
+    /// disagree even with each other (in 3.8.0, after a follower was killed and restarted).
     /// </summary>
-    /// <returns>How many digests were held against each other.</returns>
+    /// <returns>The number of zxids at which digests were compared.</returns>
     public static async Task<int> HaveOneTreeAsync(ProgramEnsemble ensemble)
     {
         ProgramMember[] own = [.. ensemble.Members.Where(static member => member.Kind == MemberKind.Own)];
@@ -159,7 +161,7 @@ internal static class EnsembleLook
         return common.Length;
     }
 
-    /// <summary>Asks the same of many znodes, many at a time; all must be there.</summary>
+    /// <summary>Sends the same request for many znodes, pipelined, and asserts that each succeeds.</summary>
     private static async Task<List<RawReply>> AskAllAsync<T>(RawClient client, OpCode code, IReadOnlyList<string> paths, Func<string, T> question)
         where T : IJuteRecord<T>
     {
@@ -176,7 +178,9 @@ internal static class EnsembleLook
         return replies;
     }
 
-    /// <summary>Every 128th transaction has a digest, and on a busy machine a round may have written fewer. These change nothing.</summary>
+    /// <summary>
+    /// Only every 128th transaction has a digest, and a busy round may write fewer. This adds transactions that change nothing.
+    /// </summary>
     private static async Task WriteOnAsync(ProgramMember member)
     {
         const int Interval = 128;
@@ -193,11 +197,11 @@ internal static class EnsembleLook
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            // The next look tries again.
+            // The next poll tries again.
         }
     }
 
-    /// <summary>A line of <c>hash</c> is a transaction in hexadecimal, a colon, and a digest; Apache's server may name one twice.</summary>
+    /// <summary>Each line of <c>hash</c> has a hexadecimal zxid, a colon and a digest. Apache's server may list a zxid twice.</summary>
     private static Dictionary<string, string> Parse(string answer) => answer
         .Split('\n', StringSplitOptions.RemoveEmptyEntries)
         .Select(static line => line.Split(": "))

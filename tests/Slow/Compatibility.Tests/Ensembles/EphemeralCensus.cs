@@ -4,10 +4,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Sessions with an ephemeral znode each, over all that happens to the members: of those that live it stays, of those that are ended or left
-/// alone it goes, at every member.
+/// Checks ephemeral znodes across member faults. On every member, those of live sessions must remain, and those of closed or abandoned
+/// sessions must be deleted.
 /// </summary>
-/// <param name="ensemble">The members.</param>
 internal sealed class EphemeralCensus(ProgramEnsemble ensemble) : IDisposable
 {
     private const string Parent = "/census";
@@ -17,10 +16,12 @@ internal sealed class EphemeralCensus(ProgramEnsemble ensemble) : IDisposable
     private readonly SteadySession _keeping = new(ensemble, 60_000);
     private readonly HashSet<string> _kept = new(StringComparer.Ordinal);
 
-    /// <summary>Creates the parent and the session that stays.</summary>
+    /// <summary>Creates the parent znode and the long-lived session.</summary>
     public Task BeginAsync() => _keeping.HaveAsync(Parent);
 
-    /// <summary>Before members die: one that stays, one that will be left alone, one that is ended.</summary>
+    /// <summary>
+    /// Creates three ephemerals before a fault: one in the long-lived session, one in an abandoned one, and one in a closed one.
+    /// </summary>
     public async Task PrepareAsync(int round)
     {
         await _keeping.HaveAsync($"{Parent}/kept-{round}", CreateMode.Ephemeral);
@@ -38,10 +39,10 @@ internal sealed class EphemeralCensus(ProgramEnsemble ensemble) : IDisposable
         await ended.EndAsync();
     }
 
-    /// <summary>Shows that the session that stays lives.</summary>
+    /// <summary>Pings the long-lived session.</summary>
     public Task StayAsync() => _keeping.StayAsync();
 
-    /// <summary>After members are back: exactly those are there that should be, as soon as sessions that were left alone have ended.</summary>
+    /// <summary>Waits until the abandoned sessions have expired and exactly the long-lived session's ephemerals exist.</summary>
     public async Task VerifyAsync(RawClient client, string where)
     {
         string[] found = [];
@@ -63,7 +64,9 @@ internal sealed class EphemeralCensus(ProgramEnsemble ensemble) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _keeping.Dispose();
 
-    /// <summary>On a busy machine so short a session may end before it has its znode: then another one is left alone.</summary>
+    /// <summary>
+    /// Creates an ephemeral in a short session and abandons it. On a busy machine the session can expire first, so it retries.
+    /// </summary>
     private async Task LeaveAsync(string path)
     {
         for (int attempt = 1; ; attempt++)
@@ -76,7 +79,7 @@ internal sealed class EphemeralCensus(ProgramEnsemble ensemble) : IDisposable
             }
             catch (SessionEndedException) when (left.Id != 0 && attempt < Attempts)
             {
-                // Another one.
+                // Retries with a new session.
             }
         }
     }

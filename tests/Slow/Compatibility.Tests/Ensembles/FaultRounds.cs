@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>What is done to the members in a round.</summary>
+/// <summary>The fault that a round injects.</summary>
 internal enum MemberFault
 {
     KillLeader,
@@ -22,18 +22,18 @@ internal enum MemberFault
 }
 
 /// <summary>
-/// Rounds in which members of an ensemble are killed, stopped and frozen under load, and after each of which everything that was promised is
-/// looked for at every member.
+/// Runs rounds in which members are killed, stopped, paused or partitioned under load. After each round, it checks every guarantee on every
+/// member.
 /// </summary>
-/// <param name="ensemble">The members, which serve.</param>
-/// <param name="random">Chooses moments and members.</param>
-/// <param name="network">Where they are, if it can be divided.</param>
-/// <param name="window">How many requests each writer may have on their way.</param>
+/// <param name="ensemble">A running ensemble.</param>
+/// <param name="random">Chooses the timing and the affected members.</param>
+/// <param name="network">The members' network, or null if it cannot be partitioned.</param>
+/// <param name="window">The maximum number of requests in flight per writer.</param>
 internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, DividedNetwork? network, int window) : IDisposable
 {
     private const string Watched = "/watched";
 
-    /// <summary>Writes acknowledged in a round before its fault, for each that a client may have under way.</summary>
+    /// <summary>The number of writes that must be acknowledged before a round's fault, as a multiple of the window.</summary>
     private const int LeastWrites = 25;
 
     private readonly AcknowledgedWrites[] _writers = [.. Enumerable.Range(0, ensemble.Members.Count).Select(number => new AcknowledgedWrites(ensemble, number, window))];
@@ -59,7 +59,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         }
     }
 
-    /// <summary>One round.</summary>
+    /// <summary>Runs one round.</summary>
     public async Task RunAsync(int round, MemberFault fault)
     {
         string where = $"round {round}, {fault}";
@@ -73,7 +73,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
 
         await Eventually.HoldsAsync(() => Acknowledged >= enoughAtRisk, Hang.Limit, () => $"{where}: too few writes\n{ensemble}");
 
-        // The moments are what is random here; nothing is awaited by these delays.
+        // These delays only randomize the timing. They do not wait for any event.
         await Task.Delay(random.Next(50, 400));
         await HarmAsync(leader, fault);
         await ensemble.ServesAsync(TestContext.Current.CancellationToken);
@@ -83,7 +83,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         await VerifyAsync(where);
     }
 
-    /// <summary>After the last round: no watch is owed, none has fired twice.</summary>
+    /// <summary>Stops the watchers, and fails if any of them saw a violation.</summary>
     public async Task EndAsync()
     {
         foreach (WatchWitness witness in _witnesses)
@@ -149,8 +149,8 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
     }
 
     /// <summary>
-    /// What a writer has given up may still lie in the socket of a member that stood still, and be carried out between the looks at two members.
-    /// What differs three times is different.
+    /// A write that its client abandoned may still be in a paused member's socket, and be applied between the reads of two members. So only
+    /// a difference that persists over three comparisons is a failure.
     /// </summary>
     private async Task VerifyAsync(string where)
     {
@@ -169,7 +169,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         await EnsembleLook.HaveOneTreeAsync(ensemble);
     }
 
-    /// <summary>Looks at all members: what is not the same at all of them, if anything, and the version of what is watched.</summary>
+    /// <summary>Compares all members. Returns the first difference, if any, and the watched znode's version.</summary>
     private async Task<(string? Difference, int Version)> CompareAsync(string where)
     {
         int version = 0;
@@ -194,7 +194,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         {
             await EnsembleLook.SyncAsync(client);
 
-            // On a busy machine all this looking takes longer than a session lives that nobody uses.
+            // On a busy machine, these checks take longer than the timeout of an idle session.
             await _changing.StayAsync();
             await _census.VerifyAsync(client, where);
             found.Clear();
@@ -207,7 +207,9 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         return (found, version);
     }
 
-    /// <summary>A server that has stood still may find out only now that the others have gone on without it, and cut its clients off.</summary>
+    /// <summary>
+    /// Retries, because a member that was paused may notice only now that it lost its quorum, and disconnect its clients.
+    /// </summary>
     private async Task LookAsync(ProgramMember member, string where, Func<RawClient, Task> look)
     {
         for (int attempt = 1; ; attempt++)

@@ -4,8 +4,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// A follower of Apache's (3.8.0) takes the epoch of a new leader before it has the leader's history. If the leader dies at that moment, the
-/// follower wins the next election with its short history, and what others have acknowledged is cut off (ZOOKEEPER-4643, 4646).
+/// An Apache 3.8.0 follower adopts a new leader's epoch before it has the leader's history. If the leader dies at that moment, the follower
+/// wins the next election with its short history, and acknowledged writes are truncated (ZOOKEEPER-4643, 4646).
 /// </summary>
 public sealed class HalfwayFollowerTests
 {
@@ -14,16 +14,18 @@ public sealed class HalfwayFollowerTests
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Who leads at first: the loss is that of three of Apache's servers, with ours in the place of one it is no other.</summary>
+    /// <summary>
+    /// The kinds of initial leader. The loss occurs with three Apache servers, and also if the leader is a Coordination server.
+    /// </summary>
     public static TheoryData<MemberKind> Leaders =>
         ProofScale.Of(quick: 1, middle: 1, full: 2) == 1 ? [MemberKind.Apache] : [MemberKind.Apache, MemberKind.Own];
 
     /// <summary>
-    /// What <c>docs/compatibility.md</c> says of Apache's servers. Should it fail with a later release, the page is to be changed.
+    /// Confirms a statement about Apache in <c>docs/compatibility.md</c>. If a later release fails this test, update that page.
     /// </summary>
     [Theory]
     [MemberData(nameof(Leaders))]
-    public async Task Two_of_Apaches_lose_what_was_acknowledged(MemberKind leading)
+    public async Task Two_Apache_followers_lose_acknowledged_writes(MemberKind leading)
     {
         await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Apache, leading);
         (ProgramMember behind, ProgramMember other, ProgramMember leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
@@ -35,9 +37,11 @@ public sealed class HalfwayFollowerTests
         Assert.Equal(0, await CountAsync(other));
     }
 
-    /// <summary>It has run all the time, and so it knows what was committed: the short history is not enough for its vote.</summary>
+    /// <summary>
+    /// The Coordination follower has never restarted, so it knows what was committed and refuses to vote for a shorter history.
+    /// </summary>
     [Fact]
-    public async Task One_of_ours_that_has_it_all_waits_for_the_leader_and_nothing_is_lost()
+    public async Task A_Coordination_follower_with_the_full_history_waits_for_the_leader_and_nothing_is_lost()
     {
         await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Own, MemberKind.Apache);
         (ProgramMember behind, ProgramMember other, ProgramMember leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
@@ -53,12 +57,12 @@ public sealed class HalfwayFollowerTests
             Assert.Equal(Missed, await CountAsync(member));
     }
 
-    /// <summary>Three servers, of which the first lacks what the other two have acknowledged, and does not run.</summary>
+    /// <summary>Starts three servers, then kills the first one and lets the other two acknowledge writes that it lacks.</summary>
     private static async Task<ProgramEnsemble> StartAsync(MemberKind second, MemberKind leading)
     {
         Peers.Require(Peer.Apache);
 
-        // A busy machine may take long for a restart, and a member of ours waits no longer than this for one.
+        // A restart can be slow on a busy machine, and a Coordination member waits for one only until initLimit.
         ProgramEnsembleOptions options = new()
         {
             Kinds = [MemberKind.Apache, second, leading],
@@ -74,8 +78,8 @@ public sealed class HalfwayFollowerTests
         return ensemble;
     }
 
-    /// <summary>The leader begins anew with the one that is behind, and dies when that one has acknowledged the history.</summary>
-    /// <returns>Through what the follower finds that server, also later on.</returns>
+    /// <summary>Restarts the leader with the lagging follower, and kills it when that follower has acknowledged the history.</summary>
+    /// <returns>The proxy through which the follower reaches that server from now on.</returns>
     private static async Task<WithholdingProxy> LeadHalfwayAsync(ProgramEnsemble ensemble, ProgramMember behind, ProgramMember leader)
     {
         await leader.KillAsync();

@@ -9,13 +9,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Members that run in applications, by <c>AddCoordinationServer</c>.</summary>
+/// <summary>Ensemble members that run inside applications, registered with <c>AddCoordinationServer</c>.</summary>
 public sealed class HostedMemberTests(ITestOutputHelper output)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Three_applications_are_an_ensemble_that_remembers_who_it_has_become()
+    public async Task Hosted_members_keep_a_changed_membership_across_restarts()
     {
         await using HostedMembers members = new(servers: 3, more: 1);
         try
@@ -26,20 +26,20 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
             foreach (long id in new long[] { 1, 2, 3 })
                 await members.IsAsync(id, HealthStatus.Healthy);
 
-            // One application stops; the others go on.
+            // The ensemble keeps working while one application is stopped.
             await members.StopAsync(1);
             await ReconfigurationTests.WriteAsync(client, "/without-1");
             await members.StartAsync(1);
             await members.IsAsync(1, HealthStatus.Healthy);
 
-            // Another one takes the place of the third.
+            // A fourth application replaces the third.
             await members.StartAsync(4);
             await members.IsAsync(4, HealthStatus.Healthy);
             QuorumConfiguration whole = await client.ReconfigureAsync(new Reconfiguration { Leaving = [3], Joining = [members[4]] }, Cancellation);
             Assert.Equal([1L, 2, 4], whole.Members.Select(static member => member.Id));
             await members.StopAsync(3);
 
-            // All start again with the settings they had, which still name the third.
+            // All restart with their original settings, which still list the third member.
             await Task.WhenAll(members.StopAsync(1), members.StopAsync(2), members.StopAsync(4));
             await Task.WhenAll(members.StartAsync(2), members.StartAsync(4));
             await ReconfigurationTests.WriteAsync(client, "/by-2-and-4");
@@ -47,7 +47,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
             await members.StartAsync(1);
             await members.IsAsync(1, HealthStatus.Healthy);
 
-            // Who was removed comes up all the same, and can be added again.
+            // The removed member still starts, and can be added again.
             await members.StartAsync(3);
             await members.IsAsync(3, HealthStatus.Healthy);
             whole = await client.ReconfigureAsync(new Reconfiguration { Joining = [members[3]] }, Cancellation);
@@ -61,9 +61,11 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>As after a move from a <c>zoo.cfg</c>, beside which the present list was kept: the settings name those of long ago.</summary>
+    /// <summary>
+    /// Imitates a move from a <c>zoo.cfg</c> whose dynamic file is left behind, so the settings list only the original members.
+    /// </summary>
     [Fact]
-    public async Task Former_members_alone_bring_no_past_back()
+    public async Task A_quorum_of_the_original_members_does_not_lose_later_writes()
     {
         await using HostedMembers members = new(servers: 3, more: 2);
         try
@@ -79,7 +81,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
             QuorumConfiguration whole = await client.ReconfigureAsync(new Reconfiguration { Joining = [members[4], members[5]] }, Cancellation);
             Assert.Equal(all, whole.Members.Select(static member => member.Id));
 
-            // Two of the first three miss what the others agree on.
+            // Two of the three original members miss the next write.
             await Task.WhenAll(members.StopAsync(1), members.StopAsync(2));
             await ReconfigurationTests.WriteAsync(client, "/without-1-and-2");
             await Task.WhenAll(members.StopAsync(3), members.StopAsync(4), members.StopAsync(5));
@@ -128,7 +130,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
     [Theory]
     [InlineData(MemberKind.Own)]
     [InlineData(MemberKind.Apache)]
-    public async Task An_application_takes_the_place_of_a_member_that_had_a_file(MemberKind others)
+    public async Task A_hosted_member_replaces_a_server_process_and_keeps_its_data(MemberKind others)
     {
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
             new ProgramEnsembleOptions { Kinds = [others, others, MemberKind.Own] }, Cancellation);
@@ -154,7 +156,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
         using IHost host = builder.Build();
         await host.StartAsync(Cancellation);
 
-        // With one of the others gone, nothing is agreed without it.
+        // With another member down, every write needs the hosted member.
         await ensemble.Members[0].KillAsync();
         await ReconfigurationTests.WriteAsync(client, "/by-both");
         await using CoordinationClient own = new(new CoordinationOptions { ConnectionString = replaced.ConnectionString });

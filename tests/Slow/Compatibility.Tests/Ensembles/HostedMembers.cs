@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Applications that each run a member of one ensemble, as their configuration says. Ports and data outlive a stop; the configuration is the same at
-/// every start, whatever has become of the ensemble.
+/// Applications that each host one member of an ensemble. Ports and data survive a stop. Each start uses the original configuration, even
+/// if the membership has changed since.
 /// </summary>
 internal sealed class HostedMembers : IAsyncDisposable
 {
@@ -21,8 +21,8 @@ internal sealed class HostedMembers : IAsyncDisposable
     private readonly ReservedPort[] _ports;
     private readonly Dictionary<long, IHost> _hosts = [];
 
-    /// <param name="servers">Members that the first configuration names.</param>
-    /// <param name="more">Members that may join; each names itself beside the first ones.</param>
+    /// <param name="servers">The number of members in the initial configuration.</param>
+    /// <param name="more">The number of members that can join later. Each lists itself in addition to the initial ones.</param>
     public HostedMembers(int servers, int more = 0)
     {
         Servers = servers;
@@ -35,7 +35,7 @@ internal sealed class HostedMembers : IAsyncDisposable
 
     public string ConnectionString => string.Join(',', Enumerable.Range(0, _ports.Length / 3).Select(i => $"127.0.0.1:{_ports[3 * i].Port}"));
 
-    /// <summary>A member as others and clients reach it.</summary>
+    /// <summary>The addresses of a member.</summary>
     public QuorumMember this[long id]
     {
         get
@@ -48,7 +48,7 @@ internal sealed class HostedMembers : IAsyncDisposable
 
     public string DataOf(long id) => _home.Combine($"{id}");
 
-    /// <summary>Starts an application; it does not wait for others.</summary>
+    /// <summary>Starts an application without waiting for a quorum.</summary>
     public async Task StartAsync(long id)
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
@@ -73,7 +73,7 @@ internal sealed class HostedMembers : IAsyncDisposable
         await host.StartAsync(TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Stops an application in order.</summary>
+    /// <summary>Stops an application gracefully.</summary>
     public async Task StopAsync(long id)
     {
         if (!_hosts.Remove(id, out IHost? host))
@@ -83,7 +83,7 @@ internal sealed class HostedMembers : IAsyncDisposable
         await ((IAsyncDisposable)host).DisposeAsync();
     }
 
-    /// <summary>What its health check says. If the server has not answered within the check's two seconds, it is asked again.</summary>
+    /// <summary>Runs a member's health check. It retries if the server did not respond within the check's two seconds.</summary>
     public async Task<HealthReportEntry> CheckAsync(long id)
     {
         HealthCheckService checks = _hosts[id].Services.GetRequiredService<HealthCheckService>();
@@ -96,7 +96,7 @@ internal sealed class HostedMembers : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until its health check says something.</summary>
+    /// <summary>Waits until a member's health check reports a status.</summary>
     public Task IsAsync(long id, HealthStatus status) => Eventually.HoldsAsync(
         async () => (await CheckAsync(id)).Status == status, Hang.Limit, Log.ToString, TestContext.Current.CancellationToken);
 

@@ -5,14 +5,14 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Applications while their servers are exchanged: each has one session and an ephemeral znode from beginning to end, and creates znodes one
-/// behind the other. A create whose answer was lost is sent again, as an application would; nothing else may go wrong.
+/// The client load during a migration. Each client keeps one session and one ephemeral znode throughout, and creates znodes sequentially.
+/// It retries a create whose response was lost, as an application would. Any other error fails the test.
 /// </summary>
 internal sealed class MigrationLoad : IAsyncDisposable
 {
     private const int Applications = 3;
 
-    // Longer than everything takes that is done to the servers.
+    // Longer than any outage that the tests cause.
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(40);
 
     private readonly List<Application> _applications = [];
@@ -23,7 +23,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
     {
     }
 
-    /// <summary>Connects all of them; nobody writes yet.</summary>
+    /// <summary>Connects all clients. They do not write yet.</summary>
     public static async Task<MigrationLoad> StartAsync(string servers)
     {
         MigrationLoad load = new();
@@ -41,21 +41,21 @@ internal sealed class MigrationLoad : IAsyncDisposable
         return load;
     }
 
-    /// <summary>Lets them write.</summary>
+    /// <summary>Starts or resumes writing.</summary>
     public void Resume()
     {
         _enough = new CancellationTokenSource();
         _working = Task.WhenAll(_applications.Select(application => Task.Run(() => application.WriteAsync(_enough.Token))));
     }
 
-    /// <summary>Waits until each has written again, or fails with what went wrong for one of them.</summary>
+    /// <summary>Waits until each client has written again, or throws a client's failure.</summary>
     public async Task ProceedsAsync()
     {
         Task proceeding = Task.WhenAll(_applications.Select(static application => application.ProceedsAsync()));
         await await Task.WhenAny(proceeding, _working).WaitAsync(Hang.Limit);
     }
 
-    /// <summary>Lets them finish the write they are at; their sessions live on.</summary>
+    /// <summary>Waits for the current writes and then stops writing. The sessions stay open.</summary>
     public async Task PauseAsync()
     {
         await _enough.CancelAsync();
@@ -63,9 +63,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
         _enough.Dispose();
     }
 
-    /// <summary>
-    /// A member shows everything that was acknowledged, made by the transaction that was named, and the sessions with what they hold.
-    /// </summary>
+    /// <summary>Asserts that a member has every acknowledged write with its zxid, and every session's ephemeral znode.</summary>
     public async Task VerifyAsync(ProgramMember member)
     {
         using RawClient client = await EnsembleLook.ConnectAsync(member);
@@ -128,7 +126,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
 
         public async Task VerifyAsync(RawClient look, string where)
         {
-            // In this order: a session that lives now lived when its znode was looked for.
+            // The znode is read first, because a session that is alive now was also alive during the read.
             RawReply held = await look.CallAsync(OpCode.Exists, new ExistsRequest(Held, Watch: false));
             long session = _session!.Id;
             Assert.True(client.Session.Id == session && !_session.Lost.IsCancellationRequested, $"session {session:x} was lost\n{log}\n{where}");
@@ -149,7 +147,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
 
         public ValueTask DisposeAsync() => client.DisposeAsync();
 
-        /// <summary>The transaction, if the answer told it.</summary>
+        /// <summary>Creates a znode, and returns its zxid, or null if the response was lost.</summary>
         private async Task<long?> WriteOnceAsync(string path)
         {
             for (bool isRepeated = false; ; isRepeated = true)

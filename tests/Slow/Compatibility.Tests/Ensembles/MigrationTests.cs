@@ -3,8 +3,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// What <c>docs/migrating-from-apache.md</c> promises, step by step: three of Apache's servers, as Debian's package configures them, become ours
-/// one after the other, and Apache's again, while clients write.
+/// Follows <c>docs/migrating-from-apache.md</c>. Three Apache servers with Debian's configuration are replaced one at a time by
+/// Coordination servers, and then rolled back, while clients write.
 /// </summary>
 public sealed class MigrationTests
 {
@@ -13,11 +13,11 @@ public sealed class MigrationTests
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <param name="emptied">Whether each new server begins with an empty data directory; otherwise it takes over the one that is there.</param>
+    /// <param name="emptied">Whether each new server starts with an empty data directory instead of the existing one.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Servers_are_exchanged_one_by_one_and_clients_lose_nothing(bool emptied)
+    public async Task Servers_are_replaced_one_at_a_time_and_clients_lose_nothing(bool emptied)
     {
         Peers.Require(Peer.Apache);
         int passes = ProofScale.Of(quick: 1, middle: 1, full: 5);
@@ -46,7 +46,7 @@ public sealed class MigrationTests
         ProofReport.Line($"migration: {(goesBack ? 6 : 3) * passes} servers exchanged, {load}");
     }
 
-    /// <summary>The followers first, the leader last, and none before all that run have caught up.</summary>
+    /// <summary>Replaces the followers first and the leader last, and waits for all members to catch up after each.</summary>
     private static async Task ExchangeAsync(ProgramEnsemble ensemble, MigrationLoad load, MemberKind kind, bool emptied)
     {
         load.Resume();

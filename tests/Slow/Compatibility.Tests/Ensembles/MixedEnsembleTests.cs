@@ -3,11 +3,10 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Processes of our server and of Apache's in one ensemble, with an observer of either kind, killed and started again in every order; in the end Apache's
-/// server opens what ours have on their disks. The load is light, and Apache takes no
-/// snapshot meanwhile: under more, Apache's servers (3.8.0) alone lose writes and sessions in this test (ZOOKEEPER-4643, 4712 and
-/// others, see <c>docs/compatibility.md</c>). The case without a server of ours reports what they lose, and asks nothing of them.
-/// <c>COORDINATION_MIXED_WINDOW</c> sets how many writes each client has under way in the others.
+/// Kills and restarts the members of a mixed Coordination and Apache ensemble with an observer. At the end, Apache's server opens the
+/// Coordination members' data. The load is light and Apache takes no snapshot, because under more load Apache 3.8.0 loses writes and
+/// sessions even by itself (ZOOKEEPER-4643, 4712 and others, see <c>docs/compatibility.md</c>). The all-Apache case only reports its
+/// losses. In the other cases, <c>COORDINATION_MIXED_WINDOW</c> sets each client's number of writes in flight.
 /// </summary>
 public sealed class MixedEnsembleTests
 {
@@ -17,14 +16,14 @@ public sealed class MixedEnsembleTests
     /// <param name="second">Server 2.</param>
     /// <param name="third">Server 3.</param>
     /// <param name="observer">Server 4.</param>
-    /// <param name="fault">Which of the faults comes first, so that few rounds have all of them too.</param>
+    /// <param name="fault">The index of the first fault, so that the cases together cover all faults even with few rounds.</param>
     [Theory]
     [InlineData(MemberKind.Own, MemberKind.Apache, MemberKind.Apache, MemberKind.Own, 0)]
     [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Own, MemberKind.Own, 2)]
     [InlineData(MemberKind.Apache, MemberKind.Own, MemberKind.Own, MemberKind.Apache, 0)]
     [InlineData(MemberKind.Own, MemberKind.Own, MemberKind.Apache, MemberKind.Own, 1)]
     [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, 0)]
-    public async Task What_was_acknowledged_outlives_members_of_either_kind(
+    public async Task Acknowledged_writes_survive_kills_in_a_mixed_ensemble(
         MemberKind first, MemberKind second, MemberKind third, MemberKind observer, int fault)
     {
         int rounds = ProofScale.Of("COORDINATION_MIXED_ROUNDS", quick: 1, middle: 1, full: 30);

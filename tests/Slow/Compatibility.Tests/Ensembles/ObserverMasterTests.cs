@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Observers of either kind that learn from followers of the other (<c>observerMasterPort</c>), and lose them.</summary>
+/// <summary>Observers that sync from a follower (<c>observerMasterPort</c>) and lose it, in mixed ensembles.</summary>
 public sealed class ObserverMasterTests
 {
     private const int Observer = 4;
@@ -16,7 +16,7 @@ public sealed class ObserverMasterTests
     [InlineData(MemberKind.Own, MemberKind.Own)]
     [InlineData(MemberKind.Own, MemberKind.Apache)]
     [InlineData(MemberKind.Apache, MemberKind.Own)]
-    public async Task An_observer_goes_on_with_another_follower_and_its_clients_keep_their_sessions(MemberKind voters, MemberKind observing)
+    public async Task An_observer_switches_to_another_follower_and_its_clients_keep_their_sessions(MemberKind voters, MemberKind observing)
     {
         ProgramEnsembleOptions options = new()
         {
@@ -40,7 +40,7 @@ public sealed class ObserverMasterTests
 
         await master.KillAsync();
 
-        // One of Apache's names server -1 while it looks for another one.
+        // An Apache observer reports master -1 while it searches for another one.
         await Eventually.HoldsAsync(
             async () => await FigureOrNullAsync(observer, MasterId) is { } other and not "-1" && MemberOf(ensemble, other) != master,
             Hang.Limit,
@@ -48,7 +48,8 @@ public sealed class ObserverMasterTests
             Cancellation);
         if (MemberKind.Apache == observing || MemberKind.Apache == voters)
         {
-            // Its server has cut off its clients, as ours does where it cannot know who has left; they come back with their sessions.
+            // If Apache is involved, the observer disconnects its clients, and they resume their sessions. A Coordination observer does so
+            // because it cannot know which sessions have moved.
             RawClient earlier = client;
             client = await RawClient.ConnectAsync(observer.Endpoint, 40_000, earlier.Session.SessionId, earlier.Session.Password);
             Assert.Equal(earlier.Session.SessionId, client.Session.SessionId);
@@ -65,11 +66,11 @@ public sealed class ObserverMasterTests
         Assert.True(await EnsembleLook.HaveOneTreeAsync(ensemble) > 0);
     }
 
-    /// <summary>A follower of ours under a leader of Apache's stands between that one and its observer.</summary>
+    /// <summary>A Coordination follower relays between an Apache leader and an observer.</summary>
     [Theory]
     [InlineData(MemberKind.Apache)]
     [InlineData(MemberKind.Own)]
-    public async Task Our_follower_of_Apaches_leader_serves_an_observer(MemberKind observing)
+    public async Task A_Coordination_follower_of_an_Apache_leader_serves_an_observer(MemberKind observing)
     {
         ProgramEnsembleOptions options = new()
         {
@@ -87,7 +88,7 @@ public sealed class ObserverMasterTests
         await KeepsSessionsAliveAsync(observer);
         await MovesAsync(observer, ensemble.Members[0]);
 
-        // What it has missed comes from the follower's log, or as a snapshot.
+        // The observer catches up from the follower's log or from a snapshot.
         await observer.KillAsync();
         await EnsembleLook.CreateManyAsync(atLeader, "/meanwhile", 300);
         observer.Start();
@@ -98,8 +99,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// The leader cannot tell an observer's clients from those of the follower. What comes late from where a client was before is refused, and all
-    /// that waits behind it is answered.
+    /// The leader cannot distinguish the observer's clients from the follower's. A late write on a moved session's old connection must
+    /// still be rejected, and later requests must be answered.
     /// </summary>
     private static async Task MovesAsync(ProgramMember observer, ProgramMember master)
     {
@@ -121,21 +122,19 @@ public sealed class ObserverMasterTests
         return figure;
     }
 
-    /// <summary>Null from a server that is not serving, or not in the role that has this figure.</summary>
+    /// <summary>Returns a value from <c>mntr</c>, or null if the server is not serving or its role has no such value.</summary>
     private static async Task<string?> FigureOrNullAsync(ProgramMember member, string key)
     {
         string answer = await member.AskAsync("mntr", Cancellation);
         string? line = answer.Split('\n').FirstOrDefault(line => line.StartsWith($"{key}\t", StringComparison.Ordinal));
 
-        // Apache's figures are numbers with a fraction.
+        // Apache prints these values as decimals.
         return line is null
             ? null
             : ((int)double.Parse(line.Split('\t')[1], CultureInfo.InvariantCulture)).ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>
-    /// Followers that were not up yet when the observer came have left it with the leader, and there it stays: it comes again.
-    /// </summary>
+    /// <summary>Restarts the observer if it syncs from the leader, which it does if no follower was up when it started.</summary>
     private static async Task<ProgramMember> MasterBesideAsync(ProgramEnsemble ensemble, ProgramMember observer, ProgramMember leader)
     {
         if (await MasterOfAsync(ensemble, observer) == leader)
@@ -165,14 +164,16 @@ public sealed class ObserverMasterTests
         }
     }
 
-    /// <summary>The leader hears of sessions by way of two answers to pings; one of which nothing is heard ends.</summary>
+    /// <summary>
+    /// Session activity reaches the leader through the observer's and the follower's ping replies. A silent session expires.
+    /// </summary>
     private static async Task KeepsSessionsAliveAsync(ProgramMember observer)
     {
         const int Timeout = 6000;
         using RawClient lively = await EnsembleLook.ConnectAsync(observer, Timeout);
         using RawClient silent = await EnsembleLook.ConnectAsync(observer, Timeout);
 
-        // Were it not for its pings, the lively one would be the first to end.
+        // The active session is older, so it would expire first if its pings did not reach the leader.
         Task<byte[]> end = silent.ReadToEndAsync();
         while (!end.IsCompleted)
         {

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Observers of either kind behind leaders of the other: they serve reads, forward writes, keep sessions alive, and catch up.</summary>
+/// <summary>Observers serve reads, forward writes, keep sessions alive and catch up, in pure and mixed ensembles.</summary>
 public sealed class ObserverTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -40,7 +40,7 @@ public sealed class ObserverTests
 
         await KeepsSessionsAliveAsync(observer, leader, atLeader);
 
-        // It comes back to what has happened meanwhile, and whoever leads then.
+        // The observer catches up after its own restart, and rejoins after the leader's.
         await observer.KillAsync();
         await EnsembleLook.CreateManyAsync(atLeader, "/meanwhile", 300);
         observer.Start();
@@ -55,7 +55,7 @@ public sealed class ObserverTests
         Assert.True(await EnsembleLook.HaveOneTreeAsync(ensemble) > 0);
     }
 
-    /// <summary>The leader hears of sessions of an observer's clients by its answers to pings; one of which nothing is heard ends everywhere.</summary>
+    /// <summary>Session activity reaches the leader through the observer's ping replies. A silent session expires on all members.</summary>
     private static async Task KeepsSessionsAliveAsync(ProgramMember observer, ProgramMember leader, RawClient atLeader)
     {
         const int Timeout = 6000;
@@ -64,7 +64,7 @@ public sealed class ObserverTests
         await EnsembleLook.CreateAsync(lively, "/lively", CreateMode.Ephemeral);
         await EnsembleLook.CreateAsync(silent, "/silent", CreateMode.Ephemeral);
 
-        // Were it not for its pings, the lively one would be the first to end.
+        // The active session is older, so it would expire first if its pings did not reach the leader.
         string[] children = [];
         await Eventually.HoldsAsync(
             async () =>
@@ -81,7 +81,7 @@ public sealed class ObserverTests
         Assert.Contains("lively", children);
         Assert.Empty(await silent.ReadToEndAsync());
 
-        // A session of the ensemble moves away from an observer, and its old connection writes no more.
+        // After a session has moved away from the observer, its old connection can no longer write.
         using RawClient moved = await RawClient.ConnectAsync(leader.Endpoint, Timeout, lively.Session.SessionId, lively.Session.Password);
         Assert.Equal(lively.Session.SessionId, moved.Session.SessionId);
         await lively.SendAsync(OpCode.SetData, new SetDataRequest("/lively", [1], -1));

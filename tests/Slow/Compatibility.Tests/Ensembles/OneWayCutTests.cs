@@ -4,13 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Links that carry one way only: one side hears everything and is not heard, and takes the other for well.</summary>
+/// <summary>One-way partitions, in which one side still receives everything and so considers the other side healthy.</summary>
 public sealed class OneWayCutTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_leader_that_is_not_heard_or_does_not_hear_is_replaced_by_one_of_the_others()
+    public async Task A_leader_partitioned_in_either_direction_is_replaced()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
         await using ProgramEnsemble ensemble = await StartAsync(network, syncLimit: 5);
@@ -25,7 +25,7 @@ public sealed class OneWayCutTests
                 Hang.Limit, ensemble.ToString, Cancellation);
             ZnodePath path = $"/heard-{isHeard}";
 
-            // Clients that come again: these members soon give each other up, and may do so on a busy machine.
+            // Uses a client that reconnects, because these members have short timeouts that a busy machine can trigger.
             await using (CoordinationClient client = ClientOf(others[0]))
                 await ReconfigurationTests.WriteAsync(client, path);
 
@@ -38,11 +38,11 @@ public sealed class OneWayCutTests
     }
 
     [Fact]
-    public async Task A_follower_that_does_not_hear_its_leader_or_is_not_heard_takes_it_from_nobody()
+    public async Task A_follower_partitioned_in_either_direction_does_not_depose_the_leader()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
 
-        // Four seconds: one leader is to last for the whole test, and on a busy machine members stand still for a second.
+        // A limit of four seconds keeps one leader for the whole test, although a busy machine can stall a member for a second.
         await using ProgramEnsemble ensemble = await StartAsync(network, syncLimit: 20);
         ProgramMember leader = await ensemble.ServesAsync(Cancellation);
         ProgramMember[] followers = [.. ensemble.Members.Where(member => member != leader)];
@@ -53,7 +53,7 @@ public sealed class OneWayCutTests
             await Eventually.HoldsAsync(
                 async () => await followers[0].ModeAsync(Cancellation) is null, Hang.Limit, ensemble.ToString, Cancellation);
 
-            // It asks for another leader with every attempt, and the others hear it.
+            // The follower keeps calling for an election, and the other members receive its votes.
             for (int i = 0; i < 20; i++)
             {
                 await EnsembleLook.CreateAsync(client, $"/heard-{isHeard}-{i}");
@@ -64,7 +64,7 @@ public sealed class OneWayCutTests
             Assert.Same(leader, await ensemble.ServesAsync(Cancellation));
         }
 
-        // All of it is of one epoch.
+        // All writes are in one epoch, so the leader never changed.
         RawReply first = await client.CallAsync(OpCode.Exists, new ExistsRequest("/heard-False-0", false));
         RawReply last = await client.CallAsync(OpCode.Exists, new ExistsRequest("/heard-True-19", false));
         Assert.Equal(EpochOf(first), EpochOf(last));
@@ -85,7 +85,7 @@ public sealed class OneWayCutTests
                 ["initLimit"] = "10",
                 ["syncLimit"] = $"{syncLimit}",
 
-                // Twenty ticks would be no longer than it takes to give a leader up.
+                // The default of 20 ticks would be no longer than it takes to replace a leader.
                 ["maxSessionTimeout"] = "60000",
             },
         },

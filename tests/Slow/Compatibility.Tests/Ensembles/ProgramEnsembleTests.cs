@@ -3,11 +3,11 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Processes of our server as a user runs them.</summary>
+/// <summary>Ensembles of Coordination server processes, as a user runs them.</summary>
 public sealed class ProgramEnsembleTests
 {
     [Fact]
-    public async Task What_is_written_through_one_process_is_read_at_all_and_their_trees_are_one()
+    public async Task Writes_through_any_member_are_readable_on_all_and_the_digests_match()
     {
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(new(), TestContext.Current.CancellationToken);
         List<RawClient> clients = [];
@@ -28,7 +28,7 @@ public sealed class ProgramEnsembleTests
     }
 
     [Fact]
-    public async Task The_words_tell_what_a_member_is()
+    public async Task Four_letter_commands_report_each_members_role()
     {
         ProgramEnsembleOptions options = new()
         {
@@ -55,7 +55,7 @@ public sealed class ProgramEnsembleTests
         string configuration = await ensemble.Members[3].AskAsync("conf");
         Assert.EndsWith($"peerType=1\nmembership: \n{string.Join('\n', ensemble.Lines.Select(Full))}\nversion=0", configuration, StringComparison.Ordinal);
 
-        // Without a quorum nobody is served, and whoever asks is told so.
+        // Without a quorum, a member reports that it is not serving.
         foreach (ProgramMember member in ensemble.Members.Where(member => member.Id is 1 or 2))
             await member.KillAsync();
         await Eventually.HoldsAsync(
@@ -65,7 +65,7 @@ public sealed class ProgramEnsembleTests
     }
 
     [Fact]
-    public async Task A_member_without_weight_never_leads_and_is_never_needed()
+    public async Task A_member_with_weight_zero_never_leads_and_does_not_count_towards_the_quorum()
     {
         ProgramEnsembleOptions options = new()
         {
@@ -76,7 +76,7 @@ public sealed class ProgramEnsembleTests
         ProgramMember weightless = ensemble.Members[2];
         for (int round = 0; round < 3; round++)
         {
-            // Of equals the highest number would be elected.
+            // With equal weights, this member would be elected, because it has the highest ID.
             ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
             Assert.NotEqual(weightless, leader);
             using (RawClient client = await EnsembleLook.ConnectAsync(weightless))
@@ -88,7 +88,7 @@ public sealed class ProgramEnsembleTests
             weightless.Start();
             await ensemble.ServesAsync(TestContext.Current.CancellationToken);
 
-            // Two of three are no quorum if one of them has no weight.
+            // Two of three members are not a quorum if one of them has weight zero.
             await leader.KillAsync();
             ProgramMember other = ensemble.Members.First(member => member != leader && member != weightless);
             await Eventually.HoldsAsync(

@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Clients that are content with reading, at a member without a quorum, and find one with a quorum when there is one.</summary>
+/// <summary>Clients that allow read-only mode read from a member without a quorum, and switch to a quorum when it returns.</summary>
 public sealed class ReadOnlyClientTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -13,7 +13,7 @@ public sealed class ReadOnlyClientTests
     [Theory]
     [InlineData(MemberKind.Own)]
     [InlineData(MemberKind.Apache)]
-    public async Task Our_client_reads_where_there_is_no_quorum_and_goes_on_where_there_is_one(MemberKind kind)
+    public async Task The_client_reads_without_a_quorum_and_writes_once_it_returns(MemberKind kind)
     {
         await using ProgramEnsemble ensemble = await WithoutQuorumAsync(kind);
         List<SessionState> states = [];
@@ -27,7 +27,7 @@ public sealed class ReadOnlyClientTests
         Assert.Equal(ErrorCode.NotReadOnly, refusal.Code);
         Assert.False(session.Lost.IsCancellationRequested);
 
-        // A client that is not content with reading is not let in.
+        // A client that does not allow read-only mode cannot connect.
         await using CoordinationClient other = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString, ConnectTimeout = TimeSpan.FromSeconds(1) });
         await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await other.ConnectAsync(Cancellation));
 
@@ -38,7 +38,7 @@ public sealed class ReadOnlyClientTests
         Assert.NotEqual(session.Id, client.Session.Id);
         await client.SetAsync("/a", "written"u8.ToArray(), null, Cancellation);
 
-        // Changes are told a moment after they can be seen.
+        // State changes are delivered to subscribers shortly after the property changes.
         await Eventually.HoldsAsync(
             () =>
             {
@@ -50,11 +50,11 @@ public sealed class ReadOnlyClientTests
             Cancellation);
     }
 
-    /// <summary>Its session is lost with the quorum, and nobody is there who could close it.</summary>
+    /// <summary>The client's session is lost with the quorum, and no server can close it.</summary>
     [Theory]
     [InlineData(MemberKind.Own)]
     [InlineData(MemberKind.Apache)]
-    public async Task Our_client_reads_on_when_the_quorum_goes_while_it_is_connected(MemberKind kind)
+    public async Task A_connected_client_switches_to_read_only_when_the_quorum_is_lost(MemberKind kind)
     {
         await using ProgramEnsemble ensemble = await StartAsync(kind);
         await using CoordinationClient client = Reader(ensemble);
@@ -71,7 +71,7 @@ public sealed class ReadOnlyClientTests
     [Theory]
     [InlineData(MemberKind.Own)]
     [InlineData(MemberKind.Apache)]
-    public async Task Kazoo_reads_where_there_is_no_quorum_and_goes_on_where_there_is_one(MemberKind kind)
+    public async Task Kazoo_reads_without_a_quorum_and_continues_once_it_returns(MemberKind kind)
     {
         Peers.Require(Peer.Kazoo);
         await using ProgramEnsemble ensemble = await WithoutQuorumAsync(kind);
@@ -93,7 +93,7 @@ public sealed class ReadOnlyClientTests
         ConnectTimeout = TimeSpan.FromSeconds(30),
     });
 
-    /// <summary>Three members of which one runs, in read-only mode, with a znode.</summary>
+    /// <summary>Starts three members, creates a znode, and kills two, so that the third is read-only.</summary>
     private static async Task<ProgramEnsemble> WithoutQuorumAsync(MemberKind kind)
     {
         ProgramEnsemble ensemble = await StartAsync(kind);

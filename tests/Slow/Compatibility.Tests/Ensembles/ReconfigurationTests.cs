@@ -6,7 +6,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Members leave, join and change what they are for, in ensembles of either kind and of both, asked by our client and by Apache's.</summary>
+/// <summary>
+/// Members leave, join and change roles in pure and mixed ensembles, on request of Coordination's client and Apache's shell.
+/// </summary>
 public sealed class ReconfigurationTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -15,7 +17,7 @@ public sealed class ReconfigurationTests
     [InlineData("oooo")]
     [InlineData("aoao")]
     [InlineData("oaoa")]
-    public async Task Members_change_under_clients_and_stay_changed_over_a_restart(string kinds)
+    public async Task Membership_changes_apply_while_clients_work_and_survive_a_restart(string kinds)
     {
         await using ProgramEnsemble ensemble = await StartAsync(kinds);
         ProgramMember old = await ensemble.ServesAsync(Cancellation);
@@ -26,8 +28,8 @@ public sealed class ReconfigurationTests
         await using IAsyncEnumerator<QuorumConfiguration> seen = client.WatchConfigAsync(Cancellation).GetAsyncEnumerator(Cancellation);
         await NextAsync(seen, ensemble);
 
-        // The leader itself leaves; another one is named, and it follows without a vote. An Apache server that is named cuts its clients off,
-        // at times before the answer.
+        // The leader is removed, designates a successor, and follows without a vote. The request goes to a Coordination member, because a
+        // designated Apache server disconnects its clients, sometimes before it responds.
         ProgramMember asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Own);
         string said = await AskAsync(asked, "reconfig", "-remove", $"{old.Id}");
         Assert.True(said.Contains("Committed new configuration", StringComparison.Ordinal), $"{said}\n{ensemble}");
@@ -43,7 +45,7 @@ public sealed class ReconfigurationTests
             async () => await client.ReconfigureAsync(back with { ExpectedVersion = first.Version }, Cancellation));
         await ChangeAsync(client, back, whole => whole.Find(old.Id) is not null);
 
-        // A voter comes to observe.
+        // A voter becomes an observer.
         ProgramMember observer = ensemble.Members.First(member => member != old && member != next);
         QuorumConfiguration last = await ChangeAsync(
             client,
@@ -67,7 +69,7 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public async Task A_follower_that_is_asked_to_lead_leads_soon()
+    public async Task A_follower_that_requests_leadership_becomes_the_leader()
     {
         await using ProgramEnsemble ensemble = await StartAsync("oooo");
         ProgramMember old = await ensemble.ServesAsync(Cancellation);
@@ -81,7 +83,7 @@ public sealed class ReconfigurationTests
                 if (await next.ModeAsync(Cancellation) == "leader")
                     return true;
 
-                // A single slow sync is reason enough to keep leadership; then it is asked for again.
+                // One slow fsync can make the leader reject the transfer, so the request is repeated.
                 if (Stopwatch.GetElapsedTime(asked) > TimeSpan.FromSeconds(1))
                 {
                     await next.AskAsync("rqld", Cancellation);
@@ -97,7 +99,7 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public async Task A_client_that_follows_the_ensemble_outlives_every_server_it_was_told_of()
+    public async Task A_client_with_FollowEnsemble_survives_the_replacement_of_all_its_initial_servers()
     {
         await using ProgramEnsemble ensemble = await StartAsync("oooo");
         await using CoordinationClient administrator = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
@@ -137,7 +139,7 @@ public sealed class ReconfigurationTests
         ProgramMember old = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(moved.Id, old.Id);
 
-        // It has everything when this is answered, and of two who have, the one with the higher number leads.
+        // After this write the moved member has the full history, and with equal histories the highest ID is elected.
         await using CoordinationClient there = new(new CoordinationOptions { ConnectionString = moved.ConnectionString });
         await WriteAsync(there, "/before");
         await old.KillAsync();
@@ -155,7 +157,7 @@ public sealed class ReconfigurationTests
             {
                 ["reconfigEnabled"] = "true",
 
-                // Twenty ticks would be less than clients ask for.
+                // The default of 20 ticks would be less than the clients' requested timeout.
                 ["maxSessionTimeout"] = "60000",
                 ["skipACL"] = "yes",
                 ["4lw.commands.whitelist"] = "srvr,rqld",
@@ -178,9 +180,8 @@ public sealed class ReconfigurationTests
     }
 
     /// <summary>
-    /// A change of which the answer may be lost, since Apache's servers cut clients off around one: then it shows in what is there. A leader
-    /// refuses it while too few of the new members have caught up, as they may not have right after the change before; and while these servers
-    /// change their roles, nobody may be there to be asked.
+    /// Applies a reconfiguration with retries. Apache's servers disconnect clients during one, so after a lost response it reads the
+    /// configuration to find the outcome. It also retries while too few new members have caught up, and while no server is available.
     /// </summary>
     internal static async Task<QuorumConfiguration> ChangeAsync(
         CoordinationClient client, Reconfiguration change, Func<QuorumConfiguration, bool> isDone)
@@ -217,7 +218,7 @@ public sealed class ReconfigurationTests
     private static bool IsTooEarly(CoordinationException refusal) =>
         refusal is ConnectionUnavailableException || refusal.Code == ErrorCode.NewConfigNoQuorum;
 
-    /// <summary>A write that outlives the change of a leader.</summary>
+    /// <summary>Creates a znode, and retries through a change of leader.</summary>
     internal static async Task WriteAsync(CoordinationClient client, ZnodePath path)
     {
         for (int attempt = 0; ; attempt++)
@@ -233,12 +234,12 @@ public sealed class ReconfigurationTests
             }
             catch (Exception e) when (e is OutcomeUnknownException or ConnectionUnavailableException or SessionLostException && attempt < 20)
             {
-                // Again.
+                // Retries.
             }
         }
     }
 
-    /// <summary>Apache's own shell.</summary>
+    /// <summary>Runs a command in Apache's shell and returns its output.</summary>
     internal static async Task<string> AskAsync(ProgramMember member, params string[] words)
     {
         ProcessResult result = await ProcessRunner.RunAsync(

@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Apache's shell and our client name all members anew, and change single ones, while applications write: no acknowledged write is lost, no
-/// session and no ephemeral znode, and after a death of all servers everything is still there.
+/// Apache's shell and Coordination's client replace the member list and change single members, while applications write. No acknowledged
+/// write, session or ephemeral znode may be lost, even after all servers are killed.
 /// </summary>
 public sealed class ReconfigurationUnderLoadTests
 {
@@ -16,7 +16,7 @@ public sealed class ReconfigurationUnderLoadTests
     [Theory]
     [InlineData("oooo")]
     [InlineData("aoao")]
-    public async Task Nothing_acknowledged_is_lost_whoever_changes_the_members_and_how(string kinds)
+    public async Task Reconfiguration_under_load_loses_no_acknowledged_write(string kinds)
     {
         int rounds = ProofScale.Of(quick: 1, middle: 1, full: 10);
         await using ProgramEnsemble ensemble = await ReconfigurationTests.StartAsync(kinds);
@@ -25,7 +25,7 @@ public sealed class ReconfigurationUnderLoadTests
         load.Resume();
         for (int round = 0; round < rounds; round++)
         {
-            // Whoever leads leaves, so that each change brings another leader; then it comes back.
+            // The current leader leaves and then rejoins, so that each removal forces a change of leader.
             ProgramMember old = await ensemble.ServesAsync(Cancellation);
             await ShellAsync(ensemble, old, "-members", string.Join(',', Others(ensemble, old).Select(Line)));
             await load.ProceedsAsync();
@@ -37,7 +37,7 @@ public sealed class ReconfigurationUnderLoadTests
             await ReconfigurationTests.ChangeAsync(client, new Reconfiguration { Members = others }, whole => whole.HasSameMembers(others));
             await load.ProceedsAsync();
 
-            // One joins and another leaves in the same step.
+            // One member joins and another leaves in the same step.
             ProgramMember next = await ensemble.ServesAsync(Cancellation);
             Reconfiguration exchange = new() { Joining = [Participant(ensemble, old)], Leaving = [next.Id] };
             await ReconfigurationTests.ChangeAsync(client, exchange, whole => whole.Find(old.Id) is not null && whole.Find(next.Id) is null);
@@ -46,7 +46,7 @@ public sealed class ReconfigurationUnderLoadTests
                 client, new Reconfiguration { Joining = [Participant(ensemble, next)] }, whole => whole.Find(next.Id) is not null);
             await load.ProceedsAsync();
 
-            // A voter only observes for a while.
+            // A voter becomes an observer, and then a voter again.
             ProgramMember leader = await ensemble.ServesAsync(Cancellation);
             ProgramMember turning = ensemble.Members.First(member => member != leader);
             foreach (QuorumRole role in (QuorumRole[])[QuorumRole.Observer, QuorumRole.Participant])
@@ -74,7 +74,7 @@ public sealed class ReconfigurationUnderLoadTests
 
     private static async Task ShellAsync(ProgramEnsemble ensemble, ProgramMember old, params string[] words)
     {
-        // An Apache server cuts its clients off around a change, at times before the answer.
+        // An Apache server disconnects its clients during a change, sometimes before it responds.
         ProgramMember asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Own);
         string said;
         long started = Stopwatch.GetTimestamp();

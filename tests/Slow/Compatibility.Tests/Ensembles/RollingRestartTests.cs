@@ -4,13 +4,15 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>One server after the other is stopped and started again, under load, as for an upgrade.</summary>
+/// <summary>Restarts the servers one at a time under load, as in an upgrade.</summary>
 public sealed class RollingRestartTests
 {
     private const int Clients = 3;
     private const string HandedOver = "): transferring leadership to";
 
-    /// <summary>A leader stops without handing over if its successor needs more than a tick to catch up, as it may beside other tests.</summary>
+    /// <summary>
+    /// A leader stops without a transfer if its successor needs more than a tick to catch up, which can happen on a busy machine.
+    /// </summary>
     private static readonly int TriesToHandOver = ProofScale.Of(quick: 3, middle: 3, full: 1);
 
     [Fact]

@@ -5,21 +5,21 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>What clients ask members of an ensemble about sessions, and a protocol of all that comes back, without what chance decides.</summary>
+/// <summary>Sends session-related requests to an ensemble, and records a transcript of the responses without their random parts.</summary>
 internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
 {
     private readonly List<RawClient> _clients = [];
     private readonly Dictionary<long, string> _names = [];
 
-    /// <summary>Everything that came back, in order.</summary>
+    /// <summary>The transcript.</summary>
     public List<string> Protocol { get; } = [];
 
     public void Dispose() => _clients.ForEach(static client => client.Dispose());
 
-    /// <summary>Notes something.</summary>
+    /// <summary>Adds a line to the transcript.</summary>
     public void Note(string line) => Protocol.Add(line);
 
-    /// <summary>A handshake, and what is answered to it.</summary>
+    /// <summary>Performs a handshake and records the response.</summary>
     public async Task<RawClient> ConnectAsync(
         string what, ProgramMember member, RawClient? earlier = null, bool? readOnly = false, byte[]? password = null, long seen = 0, int timeout = 8000)
     {
@@ -43,8 +43,8 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
     }
 
     /// <summary>
-    /// A handshake for a session that has just ended. A server of Apache's closes connections by the session's number when its end is applied:
-    /// who comes a moment before is closed with the connection of old, and asks again.
+    /// Performs a handshake for a session that has just ended. Apache closes connections by session ID when it applies the close, which can
+    /// also hit a connection opened just before. In that case the handshake is repeated.
     /// </summary>
     public async Task ConnectAfterEndAsync(string what, ProgramMember member, RawClient ended)
     {
@@ -57,7 +57,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
         }
     }
 
-    /// <summary>A request, and what is answered to it.</summary>
+    /// <summary>Sends a request and records the response.</summary>
     /// <returns>The reply's zxid; 0 if there is none.</returns>
     public async Task<long> AskAsync<T>(RawClient client, OpCode type, T request)
         where T : IJuteRecord<T>
@@ -75,7 +75,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
         }
     }
 
-    /// <summary>A request, and how many transactions it took from the ensemble's point of view.</summary>
+    /// <summary>Sends a request, and also records how many transactions it caused.</summary>
     public async Task CountAsync<T>(RawClient client, ProgramMember member, OpCode type, T request)
         where T : IJuteRecord<T>
     {
@@ -84,17 +84,17 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
         Note($"    {await ZxidAsync(member) - before} transactions");
     }
 
-    /// <summary>The last transaction that a member shows. Beginnings of epochs, which only leaders show, count for nothing.</summary>
+    /// <summary>Returns the last zxid that a member reports.</summary>
     public static async Task<long> ZxidAsync(ProgramMember member)
     {
         string line = (await member.AskAsync("srvr")).Split('\n').First(static line => line.StartsWith("Zxid: 0x", StringComparison.Ordinal));
         return long.Parse(line["Zxid: 0x".Length..], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Whether the server ends a connection without another byte.</summary>
+    /// <summary>Waits until the server closes a connection, and records how many more bytes it sent.</summary>
     public async Task AwaitEndAsync(string what, RawClient client) => Note($"{what}: {(await client.ReadToEndAsync()).Length} bytes, then closed");
 
-    /// <summary>Waits until a member answers a word so.</summary>
+    /// <summary>Waits until a member's response to a four-letter command contains a text.</summary>
     public static Task AnswersAsync(ProgramMember member, string word, string answer) => Eventually.HoldsAsync(
         async () =>
         {
@@ -111,7 +111,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
         member.ToString,
         TestContext.Current.CancellationToken);
 
-    /// <summary>The member of the ensemble that leads, and one that does not.</summary>
+    /// <summary>Returns the leader and one follower.</summary>
     public async Task<(ProgramMember Leader, ProgramMember Follower)> RolesAsync()
     {
         ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);

@@ -3,30 +3,35 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>The same requests to three of Apache's servers and three of ours: what clients see of local sessions and of read-only members.</summary>
+/// <summary>
+/// Sends the same requests to an Apache ensemble and a Coordination ensemble, and compares what clients see of local sessions and read-only
+/// members.
+/// </summary>
 public sealed class SessionScriptTests
 {
-    /// <summary>Whose session the member without a leader has not heard of; it does not take that for its end, as Apache's does.</summary>
+    /// <summary>
+    /// The case of a session that the read-only member does not know. Apache reports it as expired, and Coordination does not.
+    /// </summary>
     private const string Unheard = "stranger, elsewhere";
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Local_sessions_are_those_of_Apache(bool upgrades) => CompareAsync(LocalSessionsAsync, upgrades);
+    public Task Local_sessions_behave_as_in_Apache(bool upgrades) => CompareAsync(LocalSessionsAsync, upgrades);
 
     [Theory]
     [InlineData(MemberKind.Own, MemberKind.Apache)]
     [InlineData(MemberKind.Apache, MemberKind.Own)]
-    public async Task Local_sessions_are_the_same_whoever_leads_a_mixed_ensemble(MemberKind first, MemberKind last)
+    public async Task Local_sessions_behave_the_same_with_either_leader_in_a_mixed_ensemble(MemberKind first, MemberKind last)
     {
-        // Of equals the one with the highest number leads; the one that follows and is asked is the first.
+        // With equal histories, the member with the highest ID leads. The script uses the first member as its follower.
         List<string> mixed = await RunAsync([first, first, last], LocalSessionsAsync, upgrades: true);
         List<string> ours = await RunAsync([MemberKind.Own, MemberKind.Own, MemberKind.Own], LocalSessionsAsync, upgrades: true);
         Assert.Equal(string.Join('\n', ours), string.Join('\n', mixed));
     }
 
     [Fact]
-    public async Task A_read_only_member_answers_as_Apaches()
+    public async Task A_read_only_member_responds_as_in_Apache()
     {
         (List<string> theirs, List<string> ours) = await RunBothAsync(ReadOnlyAsync, upgrades: true);
         int chosen = theirs.FindIndex(static line => line.StartsWith(Unheard, StringComparison.Ordinal));
@@ -59,7 +64,7 @@ public sealed class SessionScriptTests
                 ["localSessionsEnabled"] = "true",
                 ["localSessionsUpgradingEnabled"] = upgrades ? "true" : "false",
 
-                // Every connection is to last: a busy machine may stand still for longer than the usual five seconds.
+                // No connection may drop, and a busy machine can stall for longer than the default five seconds.
                 ["syncLimit"] = "20",
             },
             SystemProperties = new Dictionary<string, string> { ["readonlymode.enabled"] = "true" },
@@ -79,7 +84,7 @@ public sealed class SessionScriptTests
             script.Note($"at the {role}");
             RawClient client = await script.ConnectAsync("new", member);
 
-            // An epoch's beginning is shown by leaders alone: one transaction makes all of them show the same.
+            // Only a leader reports the start of an epoch as its zxid. After one transaction, all members report the same.
             await script.AskAsync(client, OpCode.Create, Create($"/{role}", CreateMode.Persistent));
             long before = await SessionScript.ZxidAsync(member);
             RawClient another = await script.ConnectAsync("another", member, timeout: 90_000);

@@ -5,10 +5,10 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// One session over whatever member lets it in: when a connection breaks, or its server stands still, the next member is tried with the same
-/// session. Nothing is ever asked again by itself.
+/// A session that moves to the next member whenever its connection breaks or its server stalls. It never resends a request unless the
+/// caller asks for that.
 /// </summary>
-/// <param name="ensemble">The members.</param>
+/// <param name="ensemble">The ensemble.</param>
 /// <param name="timeout">The session timeout in milliseconds.</param>
 internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDisposable
 {
@@ -19,22 +19,22 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
     // Successive sessions begin at different members.
     private int _next = Interlocked.Increment(ref _created);
 
-    /// <summary>The session's number; 0 before the first connection.</summary>
+    /// <summary>The session ID, or 0 before the first connection.</summary>
     public long Id { get; private set; }
 
-    /// <summary>The last transaction it has seen.</summary>
+    /// <summary>The last zxid that the session has seen.</summary>
     public long LastSeen { get; private set; }
 
-    /// <summary>Hears of watches that have fired.</summary>
+    /// <summary>Called for each watch notification.</summary>
     public Action<WatcherEvent>? Fired { get; set; }
 
-    /// <summary>What is sent again over a new connection.</summary>
+    /// <summary>Returns the watches to restore on a new connection.</summary>
     public Func<SetWatches?>? Watches { get; set; }
 
     private byte[] Password { get; set; } = new byte[16];
 
-    /// <summary>Asks once.</summary>
-    /// <exception cref="IOException">The connection broke, and nobody knows what became of the request.</exception>
+    /// <summary>Sends a request once.</summary>
+    /// <exception cref="IOException">The connection broke, so the outcome is unknown.</exception>
     public async Task<RawReply> CallAsync<TRequest>(OpCode operation, TRequest request)
         where TRequest : IJuteRecord<TRequest>
     {
@@ -51,7 +51,7 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
         }
     }
 
-    /// <summary>Shows that the session lives, on a new connection if need be.</summary>
+    /// <summary>Pings the session, on a new connection if necessary.</summary>
     public async Task StayAsync()
     {
         try
@@ -60,11 +60,11 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
         }
         catch (IOException)
         {
-            // The next call goes elsewhere.
+            // The next call connects to another member.
         }
     }
 
-    /// <summary>Asks until there is an answer; of meaning for what may be carried out twice.</summary>
+    /// <summary>Resends a request until it gets a response. Use it only for requests that are safe to apply twice.</summary>
     public async Task<RawReply> InsistAsync<TRequest>(OpCode operation, TRequest request)
         where TRequest : IJuteRecord<TRequest>
     {
@@ -81,13 +81,13 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
             }
             catch (IOException)
             {
-                // Another member.
+                // Retries on another member.
             }
         }
     }
 
-    /// <summary>Has a znode: if an answer is lost, what is there already is its own.</summary>
-    /// <exception cref="SessionEndedException">The session did not last for that.</exception>
+    /// <summary>Creates a znode with retries. An existing znode counts as created by an attempt whose response was lost.</summary>
+    /// <exception cref="SessionEndedException">The session ended before the znode was created.</exception>
     public async Task HaveAsync(string path, CreateMode mode = CreateMode.Persistent)
     {
         RawReply reply = await InsistAsync(OpCode.Create, new CreateRequest(path, [], Acl.Open, mode));
@@ -96,7 +96,7 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
         Assert.True(reply.Header.Error is ErrorCode.Ok or ErrorCode.NodeExists, $"create {path}: {reply.Header.Error}");
     }
 
-    /// <summary>Ends the session, which an attempt may have done whose answer was lost.</summary>
+    /// <summary>Closes the session. An attempt whose response was lost may already have closed it.</summary>
     public async Task EndAsync()
     {
         try
@@ -106,11 +106,11 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
         }
         catch (SessionEndedException)
         {
-            // That is all that was wanted.
+            // The session is already closed.
         }
     }
 
-    /// <summary>Ends the connection and leaves the session to its timeout.</summary>
+    /// <summary>Closes the connection without closing the session.</summary>
     public void Drop()
     {
         _client?.Dispose();
@@ -169,6 +169,6 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
     }
 }
 
-/// <summary>There is no such session any more.</summary>
-/// <param name="message">Which, and who says so.</param>
+/// <summary>The session no longer exists.</summary>
+/// <param name="message">Names the session and the server.</param>
 internal sealed class SessionEndedException(string message) : InvalidOperationException(message);

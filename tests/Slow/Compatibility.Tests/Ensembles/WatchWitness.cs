@@ -4,8 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Watches one znode that somebody changes, over all that happens to the members: each watch fires once, and only after a change that came
-/// behind the reading that set it.
+/// Watches a changing znode across member faults. Each watch must fire once, and only for a change made after the read that set it.
 /// </summary>
 internal sealed class WatchWitness : IDisposable
 {
@@ -28,10 +27,10 @@ internal sealed class WatchWitness : IDisposable
         _watching = Task.Run(WatchAsync);
     }
 
-    /// <summary>How many have fired.</summary>
+    /// <summary>The number of watches that have fired.</summary>
     public int Fired => Volatile.Read(ref _fired);
 
-    /// <summary>Waits until it has seen a version, or a later one.</summary>
+    /// <summary>Waits until the watcher has read a version or a later one.</summary>
     public async Task SeesAsync(int version) => await Eventually.HoldsAsync(
         async () =>
         {
@@ -43,7 +42,7 @@ internal sealed class WatchWitness : IDisposable
         () => $"the watch on {_path} is said to be set and has not fired: version {_version} is known, there is {version}",
         TestContext.Current.CancellationToken);
 
-    /// <summary>Ends the watching; whatever was wrong is thrown.</summary>
+    /// <summary>Stops watching, and throws any violation.</summary>
     public async Task EndAsync()
     {
         await _over.CancelAsync();
@@ -86,11 +85,11 @@ internal sealed class WatchWitness : IDisposable
             }
             catch (IOException)
             {
-                // Should it have been set, it went with the connection.
+                // If the watch was set, it was removed with the connection.
                 continue;
             }
 
-            // What it tells comes behind this answer.
+            // The watch's notification can only arrive after this response.
             _isSet = true;
             int version = reply.As<GetDataResponse>().Stat.Version;
             if (version <= _version)

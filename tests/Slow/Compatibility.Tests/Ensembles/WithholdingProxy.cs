@@ -5,9 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Carries learners' links to the quorum port of a leader, except for one packet: that in which a learner acknowledges the leader's whole
-/// history. Without it the leader never serves, and the learner has gone as far as it goes before it is told to. That is done once; later links
-/// are carried as they are.
+/// A proxy for a leader's quorum port that withholds one packet: a learner's acknowledgement of the leader's history. Without it the leader
+/// never serves, and the learner stays at the last step of its sync. Later connections are forwarded unchanged.
 /// </summary>
 internal sealed class WithholdingProxy : IAsyncDisposable
 {
@@ -28,7 +27,7 @@ internal sealed class WithholdingProxy : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>Where learners are to find the leader.</summary>
+    /// <summary>The port that learners must use as the leader's quorum port.</summary>
     public int Port { get; }
 
     /// <summary>Completes when a learner has acknowledged a history.</summary>
@@ -72,13 +71,13 @@ internal sealed class WithholdingProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException)
         {
-            // One of the two is gone, or the test is over.
+            // One side closed the connection, or the proxy was disposed.
         }
     }
 
     /// <summary>
-    /// A learner that is refused tries again for some seconds, as the leader may not listen yet. Here it was accepted, so that is done for it:
-    /// cut off, it would begin another election, and find the leader out of it until initLimit is over.
+    /// Retries the connection, because the leader may not be listening yet. A learner would retry by itself, but the proxy has already
+    /// accepted it. If disconnected, it would start another election, which the leader ignores until initLimit.
     /// </summary>
     private async Task<Socket> ReachAsync(CancellationToken cancellationToken)
     {
@@ -108,7 +107,9 @@ internal sealed class WithholdingProxy : IAsyncDisposable
             await to.SendAsync(pass(buffer.AsMemory(0, count)), cancellationToken);
     }
 
-    /// <summary>Follows the packets of one link, which are never cut in two here: a learner writes each of the first ones at once.</summary>
+    /// <summary>
+    /// Parses the packets of one connection. They are never split, because a learner writes each early packet in one call.
+    /// </summary>
     private sealed class Gate(TaskCompletionSource withheld)
     {
         public Memory<byte> Pass(Memory<byte> bytes)

@@ -2,9 +2,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep;
 
-/// <summary>A request answered otherwise on purpose; docs/compatibility.md gives the reason for each, under the same name.</summary>
+/// <summary>
+/// A request that Coordination deliberately answers differently. docs/compatibility.md gives the reason under the same name.
+/// </summary>
 /// <param name="Request">The name of the request.</param>
-/// <param name="Holds">Whether this is the difference that is meant: Apache's answer and ours.</param>
+/// <param name="Holds">Given Apache's response and Coordination's, returns whether they differ in the expected way.</param>
 internal sealed record AcceptedDifference(string Request, Func<LockstepAnswer, LockstepAnswer, bool> Holds)
 {
     public static IReadOnlyList<AcceptedDifference> All { get; } =

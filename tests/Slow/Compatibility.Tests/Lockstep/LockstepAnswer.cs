@@ -5,14 +5,14 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Lockstep;
 
 /// <summary>
-/// An answer without what must differ: times, and ids of sessions. Zxids stay, because both servers were born together. Names whose order
-/// is that of a hash table at Apache are sorted.
+/// A response with times and session IDs masked. Zxids are kept, because both servers started empty and got the same requests. Lists that
+/// Apache returns in hash order are sorted.
 /// </summary>
 /// <param name="Xid">The header's xid.</param>
-/// <param name="Error">Null: the connection was closed instead.</param>
-/// <param name="Length">Bytes of the frame.</param>
+/// <param name="Error">The error code, or null if the connection was closed instead.</param>
+/// <param name="Length">The length of the frame.</param>
 /// <param name="Body">What follows the header, in hexadecimal.</param>
-/// <param name="LivesOn">Whether the connection answers a ping afterwards; null if nobody asked.</param>
+/// <param name="LivesOn">Whether the connection answered a ping afterwards, or null if none was sent.</param>
 internal sealed record LockstepAnswer(int Xid, ErrorCode? Error, int Length, string Body, bool? LivesOn)
 {
     private static readonly TimeSpan Age = TimeSpan.FromHours(1);
@@ -42,7 +42,7 @@ internal sealed record LockstepAnswer(int Xid, ErrorCode? Error, int Length, str
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         char[] text = Convert.ToHexStringLower(body).ToCharArray();
 
-        // Ids first: ours contain the time.
+        // IDs are masked first, because Coordination's IDs contain the time.
         Mask('s', value => value == session);
         Mask('t', value => Math.Abs(value - now) < Age.TotalMilliseconds);
         return new string(text);

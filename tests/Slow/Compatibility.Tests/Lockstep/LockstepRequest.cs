@@ -4,25 +4,25 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep;
 
-/// <summary>One request that both servers get, byte for byte the same.</summary>
-/// <param name="Name">Unique; differences are accepted by it.</param>
-/// <param name="Operation">The operation's number; need not exist.</param>
-/// <param name="Body">What follows the header; need not be well formed.</param>
+/// <summary>A request that is sent to both servers, byte for byte the same.</summary>
+/// <param name="Name">A unique name, by which accepted differences refer to it.</param>
+/// <param name="Operation">The operation code, which may be invalid.</param>
+/// <param name="Body">The bytes after the header, which may be malformed.</param>
 internal sealed record LockstepRequest(string Name, int Operation, byte[] Body)
 {
     /// <summary>A request of a known operation.</summary>
     public static LockstepRequest Of(string name, OpCode operation, params object?[] parts) => new(name, (int)operation, Bytes(parts));
 
-    /// <summary>A create, or another operation with its record.</summary>
+    /// <summary>A request with a create record.</summary>
     public static LockstepRequest Create(
         string name, string path, CreateMode mode = CreateMode.Persistent, object? acl = null, OpCode operation = OpCode.Create) =>
         Of(name, operation, path, "d"u8.ToArray(), acl ?? Access("world", "anyone"), (int)mode);
 
-    /// <summary>An access list of one entry.</summary>
+    /// <summary>An ACL with one entry.</summary>
     public static byte[][] Access(string scheme, string id, int permissions = 31) => [Bytes(1, permissions, scheme, id)];
 
     /// <summary>
-    /// Jute of the parts: a text, a buffer, numbers, a boolean, null as the length -1; the bytes of an array of arrays stand as they are.
+    /// Encodes strings, buffers, numbers and booleans as jute, and null as length -1. A nested byte array is copied unchanged.
     /// </summary>
     public static byte[] Bytes(params object?[] parts)
     {
@@ -62,7 +62,7 @@ internal sealed record LockstepRequest(string Name, int Operation, byte[] Body)
         return [.. bytes];
     }
 
-    /// <summary>The frame that goes over the wire.</summary>
+    /// <summary>Returns the complete frame.</summary>
     public byte[] Frame(int xid) => Bytes([Bytes(xid, Operation).Concat(Body).ToArray()]);
 
     private static void Number(List<byte> bytes, int value)

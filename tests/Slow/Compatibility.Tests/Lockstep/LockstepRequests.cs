@@ -4,17 +4,17 @@ using static Coordination.Compatibility.Tests.Lockstep.LockstepRequest;
 
 namespace Coordination.Compatibility.Tests.Lockstep;
 
-/// <summary>What is sent, in this order: each request finds what those before it have left.</summary>
+/// <summary>The requests in the order in which they are sent. Each one sees the effects of the earlier ones.</summary>
 internal static class LockstepRequests
 {
     private static readonly byte[][] NoEntries = [Bytes(0)];
     private static readonly byte[][] EndOfMulti = [Bytes(-1, true, -1)];
 
-    /// <summary>Over one session. An error, a malformed record and a success each leave the connection as Apache leaves it.</summary>
+    /// <summary>Requests that share one session. After each, the connection must be in the same state as with Apache.</summary>
     public static IReadOnlyList<LockstepRequest> OfOneSession { get; } =
         [.. Creates(), .. TimesToLive(), .. Writes(), .. Reads(), .. Reserved(), .. Quotas(), .. Nulls(), .. Multis(), .. Watches(), .. Rights(), .. Differing()];
 
-    /// <summary>Each in a session of its own, and then a ping: does the connection live on?</summary>
+    /// <summary>Requests that each get their own session. A ping afterwards shows whether the connection is still open.</summary>
     public static IReadOnlyList<LockstepRequest> OfOwnSessions { get; } =
     [
         new("unknown operation", 50, []),
@@ -60,7 +60,7 @@ internal static class LockstepRequests
         Create("createContainer without its flag", "/k0", operation: OpCode.CreateContainer),
     ];
 
-    /// <summary>A plain mode with createTTL and no time is not among them: it ends Apache's server for good.</summary>
+    /// <summary>createTTL with a plain mode and no time to live is left out, because it crashes Apache's server.</summary>
     private static IEnumerable<LockstepRequest> TimesToLive() =>
     [
         CreateTtl("createTTL", "/t", CreateMode.PersistentWithTtl, 60_000), CreateTtl("createTTL again", "/t", CreateMode.PersistentWithTtl, 1),
@@ -119,7 +119,9 @@ internal static class LockstepRequests
         Of("after the nulls", OpCode.Create, "/after-nulls", null, Access("world", "anyone"), 0), Of("after the nulls, exists", OpCode.Exists, "/after-nulls", false),
     ];
 
-    /// <summary>Usage is read after each kind of change. A quota on the root is not among them: it ends Apache's server for good.</summary>
+    /// <summary>
+    /// Reads the quota's usage after each kind of change. A quota on the root is left out, because it crashes Apache's server.
+    /// </summary>
     private static IEnumerable<LockstepRequest> Quotas() =>
     [
         CreateData("quota: the subtree", "/qa", "xyz"), CreateData("quota: below it", "/qa/b", "1234"),
@@ -234,7 +236,7 @@ internal static class LockstepRequests
         Of("setACL without the right", OpCode.SetAcl, "/wo", Access("world", "anyone"), -1),
     ];
 
-    /// <summary>Last, because they leave the two trees different.</summary>
+    /// <summary>These are sent last, because they leave the two trees different.</summary>
     private static IEnumerable<LockstepRequest> Differing() =>
     [
         Create("exists without the right: a znode", "/hidden", acl: Access("world", "anyone", 2)),

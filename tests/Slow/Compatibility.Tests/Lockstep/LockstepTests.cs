@@ -5,14 +5,16 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Lockstep;
 
-/// <summary>The same bytes to Apache's server and to ours: the same answers, but for differences that are accepted and explained.</summary>
+/// <summary>
+/// Sends the same bytes to Apache's server and Coordination's. The responses must match, except for documented differences.
+/// </summary>
 [Trait("Category", "Gate")]
 public sealed class LockstepTests
 {
     private const string Document = "docs/compatibility.md";
 
     [Fact]
-    public async Task Both_servers_give_the_same_answers_but_for_the_accepted_differences()
+    public async Task Both_servers_send_the_same_responses_except_for_the_accepted_differences()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         ServerProcessOptions options = new()
@@ -38,7 +40,7 @@ public sealed class LockstepTests
     }
 
     [Fact]
-    public void Every_accepted_difference_is_explained_and_nothing_else_is()
+    public void The_documented_differences_match_the_accepted_ones()
     {
         IEnumerable<string> explained =
             from line in File.ReadLines(Path.Combine(Root(), Document))

@@ -4,10 +4,15 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Recipes that must not meet on one path. Each is shown to go wrong; docs/compatibility.md has the same list, with what to do instead.</summary>
+/// <summary>
+/// Pairs of recipes that must not share a path, each with a demonstration of the failure. docs/compatibility.md lists the same pairs with
+/// alternatives.
+/// </summary>
 internal static class IncompatiblePairs
 {
-    /// <summary>The rows of the table: each makes the mistake on a path of its own, Curator being the first peer and kazoo the second.</summary>
+    /// <summary>
+    /// The table's rows. Each demonstrates the failure on its own path. The first peer is Curator and the second is kazoo.
+    /// </summary>
     public static IReadOnlyDictionary<string, Func<RecipeScene, string, Task>> All { get; } =
         new Dictionary<string, Func<RecipeScene, string, Task>>(StringComparer.Ordinal)
         {
@@ -43,7 +48,7 @@ internal static class IncompatiblePairs
             {
                 await using (await scene.Client.CreateSemaphore(path, 1).AcquireAsync())
                 {
-                    // Taken and given back: kazoo still sees two holders, the parents of ours.
+                    // Even after the release, kazoo counts the semaphore's two parent znodes as holders.
                 }
 
                 Assert.Equal("False", await scene[1].AskAsync($"semaphore-try {path}"));
@@ -107,7 +112,7 @@ internal static class IncompatiblePairs
         await UntilContendersAsync(scene.Client, path, 3);
         await first.DisposeAsync();
 
-        // Nobody holds, and yet the writer waits in vain. The reader comes in when that has given up: it finds itself alone.
+        // No client holds the lock, yet the writer keeps waiting. The reader acquires only after the writer has cancelled.
         enough.CancelAfter(TimeSpan.FromSeconds(3));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
         Assert.Equal("1", await reads);
@@ -128,7 +133,7 @@ internal static class IncompatiblePairs
         Task<string> reads = scene[0].AskAsync($"write-then-read {path}");
         await scene[0].HearOfAsync("writes");
 
-        // The reader stands behind us in the queue, and reads all the same.
+        // Curator's reader is queued after this writer, but reads anyway.
         await using IDistributedWriteLockHandle writes = await scene.Client.CreateReaderWriterLock(path).AcquireWriteLockAsync(Hang.Limit);
         Assert.Equal("reads", await reads);
         Assert.True(await writes.ConfirmAsync());

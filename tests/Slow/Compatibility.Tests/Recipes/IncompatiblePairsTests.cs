@@ -2,13 +2,13 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>What the documentation says does not go together goes wrong, and the documentation says it of all that is known to.</summary>
+/// <summary>Every pair that the documentation lists as incompatible fails, and the documentation lists every known pair.</summary>
 public sealed class IncompatiblePairsTests
 {
     private const string Document = "docs/compatibility.md";
 
     [Fact]
-    public async Task Each_pair_of_the_table_goes_wrong()
+    public async Task Each_incompatible_pair_fails_as_documented()
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: false, Peer.Curator, Peer.Kazoo);
         List<string> others = [];
@@ -29,7 +29,7 @@ public sealed class IncompatiblePairsTests
     }
 
     [Fact]
-    public void Each_pair_that_goes_wrong_is_in_the_table()
+    public void The_documented_table_lists_exactly_the_tested_pairs()
     {
         string? root = AppContext.BaseDirectory;
         while (root is not null && !File.Exists(Path.Combine(root, Document)))

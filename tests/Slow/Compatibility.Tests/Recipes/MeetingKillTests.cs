@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Curator, kazoo and we meet at a double barrier, and one of them is killed, or stands still for a while.</summary>
+/// <summary>Curator, kazoo and Coordination share a double barrier while one of them is killed or paused.</summary>
 public sealed class MeetingKillTests
 {
     private const string Path = "/meeting";
@@ -16,7 +16,7 @@ public sealed class MeetingKillTests
     [InlineData(Peer.Kazoo, true)]
     [InlineData(Peer.Curator, false)]
     [InlineData(Peer.Curator, true)]
-    public async Task Who_is_killed_at_the_door_does_not_count_and_who_is_killed_inside_holds_nobody_up(Peer killed, bool apache)
+    public async Task A_participant_killed_before_entry_is_not_counted_and_one_killed_inside_blocks_no_other(Peer killed, bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages);
         int victim = Array.IndexOf(Languages, killed);
@@ -43,11 +43,11 @@ public sealed class MeetingKillTests
         await UntilInsideAsync(scene.Client, 0);
     }
 
-    /// <summary>To the others a process that is killed is a client of which nothing is ever heard again.</summary>
+    /// <summary>For the other participants, a black-holed client is indistinguishable from a killed process.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task One_of_ours_that_falls_silent_inside_is_waited_for_until_its_session_ends(bool apache)
+    public async Task A_silent_Coordination_participant_is_waited_for_until_its_session_expires(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages);
         await using FaultProxy proxy = scene.StartProxy();
@@ -71,7 +71,7 @@ public sealed class MeetingKillTests
     [InlineData(Peer.Kazoo, false)]
     [InlineData(Peer.Kazoo, true)]
     [InlineData(Peer.Curator, false)]
-    public async Task Who_stands_still_for_less_than_its_session_lives_counts_at_the_door_and_is_waited_for_inside(Peer stands, bool apache)
+    public async Task A_briefly_paused_participant_is_still_counted_and_waited_for(Peer stands, bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages.Single(language => language != stands));
         await using FaultProxy proxy = scene.StartProxy();

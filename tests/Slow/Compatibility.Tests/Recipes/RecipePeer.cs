@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>A program of another language that carries out its own recipes on request: Curator's or kazoo's.</summary>
+/// <summary>A Curator or kazoo process that runs its own recipes on request.</summary>
 internal sealed class RecipePeer : IAsyncDisposable
 {
     private readonly RunningProcess _process;
@@ -11,10 +11,7 @@ internal sealed class RecipePeer : IAsyncDisposable
 
     private RecipePeer(RunningProcess process) => _process = process;
 
-    /// <summary>Starts Curator's.</summary>
-    /// <param name="connectionString">The server.</param>
-    /// <param name="sessionTimeout">How long its session lives, in seconds.</param>
-    /// <returns>The peer, connected.</returns>
+    /// <summary>Starts a Curator peer and waits until it is connected. The session timeout is in seconds.</summary>
     public static Task<RecipePeer> StartCuratorAsync(string connectionString, int sessionTimeout = 10) => StartAsync(
         Peers.Java,
         [
@@ -22,16 +19,11 @@ internal sealed class RecipePeer : IAsyncDisposable
             .. JavaProgram.Arguments("CuratorRecipes", Peers.CuratorClassPath), connectionString, $"{sessionTimeout}",
         ]);
 
-    /// <summary>Starts kazoo's.</summary>
-    /// <param name="connectionString">The server.</param>
-    /// <param name="sessionTimeout">How long its session lives, in seconds.</param>
-    /// <returns>The peer, connected.</returns>
+    /// <summary>Starts a kazoo peer and waits until it is connected. The session timeout is in seconds.</summary>
     public static Task<RecipePeer> StartKazooAsync(string connectionString, int sessionTimeout = 10) => StartAsync(
         Peers.Python, Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_recipes.py"), connectionString, $"{sessionTimeout}");
 
-    /// <summary>Has a command carried out.</summary>
-    /// <param name="command">The command with its arguments.</param>
-    /// <returns>Its answer; the task completes when it is known.</returns>
+    /// <summary>Sends a command with its arguments, and returns the peer's response.</summary>
     public async Task<string> AskAsync(string command)
     {
         string number = $"> {Interlocked.Increment(ref _asked)} ";
@@ -39,14 +31,11 @@ internal sealed class RecipePeer : IAsyncDisposable
         return (await HearAsync(number))[number.Length..];
     }
 
-    /// <summary>Waits for something a running command tells beside its answer.</summary>
-    /// <param name="text">The text, without the command's number.</param>
-    /// <returns>A task.</returns>
+    /// <summary>Waits until a running command prints a progress line that ends with a text.</summary>
     public Task HearOfAsync(string text) =>
         HearAsync(line => line.EndsWith(" " + text, StringComparison.Ordinal));
 
-    /// <summary>Kills the program.</summary>
-    /// <returns>The session that it leaves behind.</returns>
+    /// <summary>Kills the process, and returns the ID of the session that it leaves open.</summary>
     public async Task<long> KillAsync()
     {
         long session = long.Parse(await AskAsync("session /"), CultureInfo.InvariantCulture);
@@ -55,8 +44,7 @@ internal sealed class RecipePeer : IAsyncDisposable
         return session;
     }
 
-    /// <summary>Stops the program where it stands, or lets it go on.</summary>
-    /// <param name="signal">Which of both.</param>
+    /// <summary>Sends a signal that pauses or resumes the process.</summary>
     public void Signal(PosixSignalNumber signal) => _process.Signal(signal);
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>A server, Apache's or ours, with a client of ours and the peers of a test.</summary>
+/// <summary>An Apache or Coordination server, with a Coordination client and a test's peers.</summary>
 internal sealed class RecipeScene : IAsyncDisposable
 {
     private readonly IAsyncDisposable _server;
@@ -18,13 +18,13 @@ internal sealed class RecipeScene : IAsyncDisposable
         Client = CoordinationClient.Create(connectionString);
     }
 
-    /// <summary>Our client.</summary>
+    /// <summary>The Coordination client.</summary>
     public CoordinationClient Client { get; }
 
-    /// <summary>Sets the scene.</summary>
-    /// <param name="apache">Whose server.</param>
-    /// <param name="peers">Which peers; the test is skipped where one is absent.</param>
-    /// <returns>The scene; ask for the peers in the same order.</returns>
+    /// <summary>Starts the server, the client and the peers.</summary>
+    /// <param name="apache">Whether to use Apache's server.</param>
+    /// <param name="peers">The peers to start. The test is skipped if one is not installed.</param>
+    /// <returns>The fixture, whose indexer returns the peers in the same order.</returns>
     public static async Task<RecipeScene> SetAsync(bool apache, params Peer[] peers)
     {
         foreach (Peer peer in peers)
@@ -44,7 +44,7 @@ internal sealed class RecipeScene : IAsyncDisposable
         return scene;
     }
 
-    /// <summary>Another way to the server, which can break.</summary>
+    /// <summary>Starts a fault proxy in front of the server.</summary>
     public FaultProxy StartProxy() => FaultProxy.Start(_connectionString);
 
     /// <summary>Starts another peer, which connects through a proxy.</summary>
@@ -55,16 +55,12 @@ internal sealed class RecipeScene : IAsyncDisposable
         return _peers[^1];
     }
 
-    /// <summary>A peer.</summary>
-    /// <param name="index">Its place when the scene was set.</param>
+    /// <summary>Returns a peer by its position in the start order.</summary>
     public RecipePeer this[int index] => _peers[index];
 
     /// <summary>
-    /// Kills a peer and starts another in its place. Our server ends the session of the dead one at once, Apache's after the timeout.
+    /// Kills a peer and starts a replacement. The embedded server expires the old session at once, and Apache's after the timeout.
     /// </summary>
-    /// <param name="index">Its place when the scene was set.</param>
-    /// <param name="peer">What it is.</param>
-    /// <returns>Completes when the new one is connected.</returns>
     public async Task ReplaceAsync(int index, Peer peer)
     {
         long session = await _peers[index].KillAsync();

@@ -4,16 +4,16 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>A server of ours is killed and comes back while Curator 5.4, kazoo 2.8 and we stand in the line of one lock.</summary>
+/// <summary>A Coordination server is killed and restarted while Curator 5.4, kazoo 2.8 and Coordination contend for one lock.</summary>
 public sealed class ServerRestartTests
 {
     private const string Path = "/lock";
 
-    /// <summary>How long sessions live, in seconds: far longer than a server takes to start on a busy machine.</summary>
+    /// <summary>In seconds. It is much longer than a server needs to start on a busy machine.</summary>
     private const int SessionTimeout = 30;
 
     [Fact]
-    public async Task Who_holds_a_lock_goes_on_holding_it_and_the_others_follow_in_their_order()
+    public async Task A_restart_preserves_the_locks_holder_and_the_order_of_its_waiters()
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using OwnServer server = await OwnServer.StartAsync();
@@ -31,7 +31,7 @@ public sealed class ServerRestartTests
             (async () => ours = await mutex.AcquireAsync(Hang.Limit), async () => await ours!.DisposeAsync()),
         ];
 
-        // Each of them holds once when the server dies, and waits twice.
+        // Each client is the holder during one restart and a waiter during the other two.
         for (int first = 0; first < all.Length; first++)
         {
             (Func<Task> Take, Func<Task> Give)[] line = [.. all[first..], .. all[..first]];

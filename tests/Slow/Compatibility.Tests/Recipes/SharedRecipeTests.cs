@@ -8,7 +8,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Values, barriers, groups and queues on the same znodes as Curator 5.4 and kazoo 2.8, on Apache's server and on ours.</summary>
+/// <summary>
+/// Values, barriers, groups and queues share znodes with Curator 5.4 and kazoo 2.8, on Apache's server and on Coordination's.
+/// </summary>
 public sealed class SharedRecipeTests
 {
     private const int Each = 50;
@@ -18,7 +20,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Counts_of_three_languages_lose_nothing(bool apache)
+    public async Task A_counter_shared_by_three_languages_loses_no_addition(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
         await using ISharedValue<int> count = scene.Client.CreateSharedCount("/count");
@@ -41,7 +43,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_atomic_long_and_shared_value_are_ours(bool apache)
+    public async Task Curators_atomic_long_and_shared_value_interoperate_with_Coordinations(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
         IDistributedCounter counter = scene.Client.CreateCounter("/long");
@@ -67,7 +69,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_gate_holds_all_languages_back_and_any_opens_it(bool apache)
+    public async Task A_barrier_blocks_clients_in_all_languages_and_any_of_them_can_open_it(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
         IDistributedBarrier gate = scene.Client.CreateBarrier("/gate");
@@ -95,13 +97,13 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Three_languages_meet_and_part_together(bool apache)
+    public async Task Clients_in_three_languages_enter_and_leave_a_double_barrier_together(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
         IDistributedDoubleBarrier meeting = scene.Client.CreateDoubleBarrier("/meeting", 3);
         for (int last = 0; last < 3; last++)
         {
-            // Each comes last once, and leaves last.
+            // Each participant is the last to enter and leave in one round.
             Func<Task>[] enter =
             [
                 async () => Assert.Equal("entered", await scene[0].AskAsync("meeting-enter /meeting 3")),
@@ -132,7 +134,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_group_members_and_ours_are_one_group(bool apache)
+    public async Task Curator_and_Coordination_members_form_one_group(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
         IGroup group = scene.Client.CreateGroup("/group");
@@ -156,7 +158,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_several_leases_and_ours_are_those_of_one_semaphore(bool apache)
+    public async Task Curator_and_Coordination_acquire_several_leases_of_one_semaphore(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
         IDistributedSemaphore semaphore = scene.Client.CreateSemaphore("/leases", 3);
@@ -175,7 +177,7 @@ public sealed class SharedRecipeTests
     }
 
     [Fact]
-    public async Task Curator_and_we_keep_one_znode_with_a_time_to_live()
+    public async Task Coordination_adopts_and_refreshes_Curators_znode_with_a_time_to_live()
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator);
         Assert.Equal("true", await scene[0].AskAsync("ttl-keep /kept/ttl java 2000"));
@@ -197,7 +199,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Items_go_from_Curators_queues_to_ours_and_back(bool apache)
+    public async Task Queue_items_pass_between_Curator_and_Coordination_in_both_directions(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();

@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Words;
 
-/// <summary>Apache's AdminServer and ours answer the same commands after the same requests.</summary>
+/// <summary>Apache's AdminServer and Coordination's return equivalent responses after the same client requests.</summary>
 public sealed partial class AdminServerFieldsTests
 {
     /// <summary>Apache's replies to these depend on the JVM or on its internal stages.</summary>

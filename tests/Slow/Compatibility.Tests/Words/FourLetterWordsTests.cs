@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace Coordination.Compatibility.Tests.Words;
 
-/// <summary>Every four-letter word, asked of Apache's server and of ours after the same requests: the same lines.</summary>
+/// <summary>
+/// Sends every four-letter command to Apache's server and Coordination's after the same requests, and compares the output.
+/// </summary>
 [Trait("Category", "Gate")]
 public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFixture<WordServers>
 {
@@ -12,7 +14,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     private readonly WordScene _ours = servers.Ours;
 
     [Fact]
-    public async Task The_words_of_one_line_are_the_same()
+    public async Task The_simple_commands_return_the_same_output()
     {
         foreach (string word in (string[])["conf", "dirs", "gtmk", "isro", "ruok", "wchs"])
             Assert.Equal(await _theirs.AskPlainlyAsync(word), await _ours.AskPlainlyAsync(word));
@@ -20,16 +22,18 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
         Assert.Equal(await _theirs.AskPlainlyAsync("gtmk"), await _ours.AskPlainlyAsync("gtmk"));
     }
 
-    /// <summary>Words are not counted here (docs/compatibility.md), so numbers of packets are compared without them by mntr's test.</summary>
+    /// <summary>
+    /// Coordination does not count four-letter commands as packets (docs/compatibility.md), so the packet counts are masked.
+    /// </summary>
     [Fact]
-    public async Task The_figures_of_the_server_have_the_same_lines()
+    public async Task Srvr_and_stat_return_the_same_lines()
     {
         Assert.Equal(Uncounted(await _theirs.AskPlainlyAsync("srvr")), Uncounted(await _ours.AskPlainlyAsync("srvr")));
         Assert.Equal(Sorted(Uncounted(await _theirs.AskPlainlyAsync("stat"))), Sorted(Uncounted(await _ours.AskPlainlyAsync("stat"))));
     }
 
     [Fact]
-    public async Task The_connections_have_the_same_lines_in_any_order()
+    public async Task Cons_returns_the_same_lines_in_any_order()
     {
         string theirs = await _theirs.AskPlainlyAsync("cons");
         Assert.Contains("sid=SESSION0,lop=SETD,", theirs, StringComparison.Ordinal);
@@ -43,7 +47,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
         string[] theirs = (await _theirs.AskPlainlyAsync("dump")).Split('\n');
         string[] ours = (await _ours.AskPlainlyAsync("dump")).Split('\n');
 
-        // Two sessions may fall into one tick or two; connections expire on another grid there.
+        // Expiry buckets are ignored. Two sessions may share a tick or not, and Apache expires connections at a different interval.
         Assert.Equal(theirs.Where(IsNoBucket).Select(WithoutSets).Order(StringComparer.Ordinal), ours.Where(IsNoBucket).Select(WithoutSets).Order(StringComparer.Ordinal));
         Assert.Contains(ours, static line => SetsLine().IsMatch(line));
         Assert.Contains(ours, static line => BucketLine().IsMatch(line));
@@ -59,7 +63,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
 
     /// <summary>The digests themselves depend on session ids and times.</summary>
     [Fact]
-    public async Task Digests_are_kept_of_the_same_transactions()
+    public async Task Hash_lists_digests_for_the_same_zxids()
     {
         string theirs = DigestValue().Replace(await _theirs.AskAsync("hash"), ": D\n");
         Assert.Equal("80: D\n100: D\n", theirs);
@@ -75,7 +79,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     }
 
     [Fact]
-    public async Task What_is_monitored_has_Apaches_names_and_the_same_numbers_where_those_do_not_depend_on_time()
+    public async Task Mntr_uses_Apaches_names_and_matches_the_values_that_do_not_depend_on_time()
     {
         Dictionary<string, string> theirs = Lines(await _theirs.AskAsync("mntr"));
         Dictionary<string, string> ours = Lines(await _ours.AskAsync("mntr"));
@@ -100,9 +104,9 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
             ours.Keys.Except(theirs.Keys));
     }
 
-    /// <summary>The document tells of every line that Apache's server has and ours has not.</summary>
+    /// <summary>The documentation lists exactly the <c>mntr</c> lines that Apache's server has and Coordination lacks.</summary>
     [Fact]
-    public async Task What_is_not_monitored_is_told()
+    public async Task The_omitted_mntr_lines_are_documented()
     {
         IEnumerable<string> theirs = Lines(await _theirs.AskAsync("mntr")).Keys;
         Regex[] told =
@@ -132,7 +136,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     private static Dictionary<string, string> Lines(string text) => text.TrimEnd('\n').Split('\n')
         .Select(static line => line.Split('\t', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);
 
-    /// <summary>A line that begins at the margin and the sorted ones below it.</summary>
+    /// <summary>Splits output into blocks, each an unindented line followed by its sorted indented lines.</summary>
     private static string[] Blocks(string text)
     {
         Assert.EndsWith("\n\n", text, StringComparison.Ordinal);

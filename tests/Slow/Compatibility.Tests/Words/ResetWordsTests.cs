@@ -1,10 +1,10 @@
 namespace Coordination.Compatibility.Tests.Words;
 
-/// <summary>The words that change something for all who ask after them.</summary>
+/// <summary>The commands that reset statistics. They need their own servers, because they change the output of later commands.</summary>
 public sealed class ResetWordsTests(WordServers servers) : IClassFixture<WordServers>
 {
     [Fact]
-    public async Task After_a_reset_both_servers_show_the_same_beginning()
+    public async Task Both_servers_report_the_same_statistics_after_a_reset()
     {
         foreach (string word in (string[])["crst", "srst"])
             Assert.Equal(await servers.Theirs.AskPlainlyAsync(word), await servers.Ours.AskPlainlyAsync(word));

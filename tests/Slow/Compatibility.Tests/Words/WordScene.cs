@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Words;
 
 /// <summary>
-/// Two clients that do the same things with a server, and then everything that its four-letter words say, with what is different by
-/// nature (times, ports, session ids, the version) replaced by names.
+/// Runs a fixed workload of two clients against a server, and then sends four-letter commands. Values that always differ (times, ports,
+/// session IDs, the version) can be replaced by placeholders.
 /// </summary>
 internal sealed partial class WordScene : IDisposable
 {
@@ -26,7 +26,7 @@ internal sealed partial class WordScene : IDisposable
 
     public static async Task<WordScene> PlayAsync(IPEndPoint server)
     {
-        // Nobody keeps these sessions alive, and all tests look at them.
+        // These sessions send no heartbeats and must last for all tests.
         RawClient first = await RawClient.ConnectAsync(server, 60_000);
         RawClient second = await RawClient.ConnectAsync(server, 60_000);
         WordScene scene = new(server, [first, second]);
@@ -39,13 +39,13 @@ internal sealed partial class WordScene : IDisposable
         await first.CallAsync(OpCode.GetChildren, new GetChildrenRequest("/a", Watch: true));
         await second.CallAsync(OpCode.GetData, new GetDataRequest("/a", Watch: true));
 
-        // Up to the 256th transaction, of which the digest is kept; the second client reads its event with the reply that follows.
+        // Writes past the 256th transaction, whose digest is kept. The second client reads its notification with its next reply.
         for (int i = 0; i < 260; i++)
             await CallAsync(first, OpCode.SetData, new SetDataRequest("/a", new byte[20], -1));
         await CallAsync(second, OpCode.GetData, new GetDataRequest("/a/b", Watch: true));
         await CallAsync(second, OpCode.GetData, new GetDataRequest("/a", Watch: true));
 
-        // Credentials are no requests, and a ping has no xid of its own.
+        // Special cases: authentication does not count as a request, and a ping has a fixed xid.
         await CallAsync(first, OpCode.Auth, new AuthPacket(0, "digest", "user:password"u8.ToArray()));
         await CallAsync(second, OpCode.Sasl, new SaslToken([]));
         await PingAsync(second);
@@ -58,7 +58,7 @@ internal sealed partial class WordScene : IDisposable
             client.Dispose();
     }
 
-    /// <summary>The answer as it came.</summary>
+    /// <summary>Returns a command's unmodified output.</summary>
     public async Task<string> AskAsync(string word, long? argument = null)
     {
         byte[] question = new byte[argument is null ? 4 : 12];
@@ -70,7 +70,7 @@ internal sealed partial class WordScene : IDisposable
         return Encoding.UTF8.GetString(await asking.ReadToEndAsync());
     }
 
-    /// <summary>The answer with what is different by nature replaced by names.</summary>
+    /// <summary>Returns a command's output with placeholders for the values that always differ.</summary>
     public async Task<string> AskPlainlyAsync(string word, long? argument = null) => Plain(await AskAsync(word, argument));
 
     private string Plain(string text)
@@ -102,7 +102,7 @@ internal sealed partial class WordScene : IDisposable
         Assert.Equal((WellKnownXid.Ping, ErrorCode.Ok), (reply.Header.Xid, reply.Header.Error));
     }
 
-    /// <summary>Events may come before the reply.</summary>
+    /// <summary>Skips any notifications before the reply.</summary>
     private static async Task CallAsync<T>(RawClient client, OpCode operation, T request)
         where T : struct, IJuteRecord<T>
     {

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Words;
 
-/// <summary>Apache's server and ours, each with the same scene behind it.</summary>
+/// <summary>An Apache server and a Coordination server that have both run the same <see cref="WordScene"/>.</summary>
 public sealed class WordServers : IAsyncLifetime
 {
     private ApacheServer? _apache;

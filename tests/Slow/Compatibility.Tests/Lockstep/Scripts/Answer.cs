@@ -2,14 +2,14 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>Takes answers apart, down to fields that can be compared each in its own way.</summary>
+/// <summary>Splits responses into fields, each with its own rule for comparison.</summary>
 internal static class Answer
 {
     private const int PasswordSize = 16;
 
-    /// <summary>The fields. What cannot be decoded becomes one field with all bytes.</summary>
-    /// <param name="observation">What came.</param>
-    /// <param name="asOld">Whether results of create2 inside a multi are shown as Apache 3.8.0 sends them.</param>
+    /// <summary>Returns a response's fields. A response that cannot be decoded becomes one field with all its bytes.</summary>
+    /// <param name="observation">The response.</param>
+    /// <param name="asOld">Whether create2 results in a multi are converted to the form that Apache 3.8.0 sends.</param>
     public static List<Field> Decode(Observation observation, bool asOld = false)
     {
         List<Field> fields = [];
@@ -49,7 +49,7 @@ internal static class Answer
         return fields;
     }
 
-    /// <summary>The code in the header of a reply.</summary>
+    /// <summary>Returns the error code in a reply's header.</summary>
     public static ErrorCode ErrorOf(Observation reply) =>
         reply.Frame.Length < ReplyHeader.Size ? ErrorCode.SystemError : new JuteReader(reply.Frame).Read<ReplyHeader>().Error;
 

@@ -1,7 +1,7 @@
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
 /// <summary>
-/// Which of Apache's zxids, times and sessions is which of ours: by the order in which they appear, and from then on always the same.
+/// Maps Apache's zxids, times and session IDs to Coordination's. A pair is fixed when it first appears, and must not change.
 /// </summary>
 internal sealed class Correspondence
 {
@@ -15,10 +15,12 @@ internal sealed class Correspondence
     private readonly Dictionary<long, long> _ourTimes = [];
     private readonly List<(long Theirs, long Ours)> _inOrder = [];
 
-    /// <summary>A zxid that both have shown, counted back from the newest; one that is newer than all if there is none.</summary>
+    /// <summary>
+    /// Returns a pair of zxids that both servers have reported, counted back from the newest, or zeros if there are too few.
+    /// </summary>
     public (long Theirs, long Ours) ZxidOfAge(int age) => age < _inOrder.Count ? _inOrder[^(age + 1)] : (0, 0);
 
-    /// <summary>Whether two answers are the same.</summary>
+    /// <summary>Returns whether two responses are equivalent.</summary>
     public bool Same(List<Field> theirs, List<Field> ours)
     {
         if (theirs.Count != ours.Count)
@@ -32,7 +34,7 @@ internal sealed class Correspondence
         return true;
     }
 
-    /// <summary>Takes note of a transaction that only one server made, for a request that both refuse.</summary>
+    /// <summary>Records a transaction that only one server created for a request that both rejected.</summary>
     public void AddSurplus(long theirs, long ours)
     {
         if (theirs <= 0 || ours <= 0 || LastCommonOfTheirs(theirs) == LastCommonOfOurs(ours))
@@ -43,7 +45,7 @@ internal sealed class Correspondence
             _ourSurplus.Add(ours, theirs);
     }
 
-    /// <summary>Zxids that are in another order on one server than on the other, if there are any.</summary>
+    /// <summary>Describes two zxids whose order differs between the servers, or returns null if there are none.</summary>
     public string? Disorder()
     {
         (long Theirs, long Ours)[] sorted = [.. _inOrder.OrderBy(static pair => pair.Theirs)];
@@ -68,7 +70,7 @@ internal sealed class Correspondence
         _ => SameZxid(theirs.Value, ours.Value),
     };
 
-    /// <summary>Whether two zxids are the same transaction.</summary>
+    /// <summary>Returns whether two zxids identify the same transaction.</summary>
     public bool SameZxid(long theirs, long ours)
     {
         if (theirs <= 0 || ours <= 0)
@@ -84,14 +86,14 @@ internal sealed class Correspondence
         return true;
     }
 
-    /// <summary>Our zxid of the last transaction that both made, up to one of Apache's.</summary>
+    /// <summary>Returns Coordination's zxid for the last transaction that both servers have, at or before one of Apache's.</summary>
     private long LastCommonOfTheirs(long theirs) =>
         _theirSurplus.TryGetValue(theirs, out long ours) ? LastCommonOfOurs(ours) : _zxids.GetValueOrDefault(theirs, -1);
 
     private long LastCommonOfOurs(long ours) =>
         _ourSurplus.TryGetValue(ours, out long theirs) ? LastCommonOfTheirs(theirs) : ours;
 
-    /// <summary>A transaction has one time, wherever it shows; the initial znodes have none.</summary>
+    /// <summary>Checks that a transaction has the same time wherever it appears. The initial znodes have time 0.</summary>
     private static bool IsTimeOf(Dictionary<long, long> times, Field time) =>
         time.Zxid == 0 ? time.Value == 0 : times.TryAdd(time.Zxid, time.Value) || times[time.Zxid] == time.Value;
 

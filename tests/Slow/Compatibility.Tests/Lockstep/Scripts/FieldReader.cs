@@ -9,27 +9,27 @@ internal enum FieldKind
     /// <summary>A number that must be the same.</summary>
     Number,
 
-    /// <summary>A text, or bytes, that must be the same.</summary>
+    /// <summary>A string or buffer that must be the same.</summary>
     Text,
 
-    /// <summary>A zxid: one of Apache's belongs to one of ours, and the order is the same.</summary>
+    /// <summary>A zxid. The two servers' zxids must correspond one to one and in the same order.</summary>
     Zxid,
 
-    /// <summary>The zxid of an event: Apache 3.8.0 sends none.</summary>
+    /// <summary>The zxid of a notification, which Apache 3.8.0 does not send.</summary>
     EventZxid,
 
     /// <summary>The time of a transaction.</summary>
     Time,
 
-    /// <summary>The id of a session: one of Apache's belongs to one of ours.</summary>
+    /// <summary>A session ID. The two servers' IDs must correspond one to one.</summary>
     Session,
 }
 
-/// <summary>One field of an answer.</summary>
+/// <summary>One field of a response.</summary>
 /// <param name="Kind">How it is compared.</param>
-/// <param name="Value">Its value, unless it is a text.</param>
-/// <param name="Zxid">Of a time: the transaction.</param>
-/// <param name="Text">Its text.</param>
+/// <param name="Value">The value of a numeric field.</param>
+/// <param name="Zxid">For a time, the zxid of its transaction.</param>
+/// <param name="Text">The value of a text field.</param>
 internal readonly record struct Field(FieldKind Kind, long Value = 0, long Zxid = 0, string Text = "")
 {
     /// <inheritdoc/>
@@ -42,7 +42,7 @@ internal readonly record struct Field(FieldKind Kind, long Value = 0, long Zxid 
     };
 }
 
-/// <summary>Reads an answer field by field, in the wire's own terms: nothing of the server's or client's records takes part.</summary>
+/// <summary>Reads a response field by field from the wire format, independently of the product's record types.</summary>
 internal ref struct FieldReader(byte[] frame, List<Field> fields)
 {
     private JuteReader _reader = new(frame);
@@ -103,7 +103,7 @@ internal ref struct FieldReader(byte[] frame, List<Field> fields)
         Zxid();
     }
 
-    /// <summary>Names in the order of a hash table.</summary>
+    /// <summary>Reads a list of names and sorts it, because Apache returns hash order.</summary>
     public void Names()
     {
         int count = Number();
@@ -114,7 +114,7 @@ internal ref struct FieldReader(byte[] frame, List<Field> fields)
     }
 
     /// <summary>
-    /// An access list. Identities that stand for <c>auth</c> come in the order of a hash table, so those with the same rights are sorted.
+    /// Reads an ACL. The identities that replace <c>auth</c> arrive in hash order, so adjacent entries with equal permissions are sorted.
     /// </summary>
     public void Acl()
     {
@@ -134,7 +134,7 @@ internal ref struct FieldReader(byte[] frame, List<Field> fields)
         }
     }
 
-    /// <summary>Identities, in the order of a hash table.</summary>
+    /// <summary>Reads a list of identities and sorts it, because Apache returns hash order.</summary>
     public void Identities()
     {
         int count = Number();
@@ -144,7 +144,7 @@ internal ref struct FieldReader(byte[] frame, List<Field> fields)
         fields.Add(new Field(FieldKind.Text, Text: string.Join('|', identities.Order(StringComparer.Ordinal))));
     }
 
-    /// <summary>What should not be there.</summary>
+    /// <summary>Records any unexpected trailing bytes.</summary>
     public void Rest()
     {
         if (_reader.Remaining > 0)

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>One connection, read and written in place: scripts have one thing to wait for at a time, and many of them.</summary>
+/// <summary>A connection with synchronous I/O, because scripts make many short waits, one at a time.</summary>
 internal sealed class LockstepLink : IDisposable
 {
     private const int Patience = 20_000;
@@ -21,7 +21,7 @@ internal sealed class LockstepLink : IDisposable
 
     public LockstepLink(EndPoint server) => _socket.Connect(server);
 
-    /// <summary>Sends; a connection that has ended says so when it is read.</summary>
+    /// <summary>Sends bytes. A closed connection is reported by the next read.</summary>
     public void Send(byte[] bytes)
     {
         try
@@ -33,8 +33,8 @@ internal sealed class LockstepLink : IDisposable
         }
     }
 
-    /// <summary>The next frame without its length, or null at the end of the connection.</summary>
-    /// <exception cref="TimeoutException">Nothing came.</exception>
+    /// <summary>Reads the next frame without its length prefix, or returns null at the end of the connection.</summary>
+    /// <exception cref="TimeoutException">No data arrived in time.</exception>
     public byte[]? ReadFrame()
     {
         if (!Fill(sizeof(int)))

@@ -4,12 +4,12 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>Apache's server and ours, side by side: what a client does to the one it does to the other, and it must see the same.</summary>
+/// <summary>Runs each client action on both Apache's server and Coordination's, and compares the results.</summary>
 internal sealed class LockstepPair : IAsyncDisposable
 {
     private static readonly ServerProcessOptions Options = new()
     {
-        // What a handshake gets that asks for less. One server's session must not end while the other is listened to.
+        // A high minimum timeout keeps a session on one server from expiring while the test reads from the other.
         Configuration = new Dictionary<string, string> { ["minSessionTimeout"] = "10000" },
         SystemProperties = new Dictionary<string, string>
         {
@@ -37,13 +37,13 @@ internal sealed class LockstepPair : IAsyncDisposable
         _ours = new LockstepSide(IPEndPoint.Parse(own.ConnectionString));
     }
 
-    /// <summary>Requests and handshakes so far.</summary>
+    /// <summary>The number of requests and handshakes so far.</summary>
     public long Operations { get; private set; }
 
     /// <summary>Watch events that were compared.</summary>
     public long Events { get; private set; }
 
-    /// <summary>How often each code was given, by both.</summary>
+    /// <summary>How often both servers returned each error code.</summary>
     public Dictionary<ErrorCode, int> Codes { get; } = [];
 
     /// <summary>Znodes that were compared at the ends of scripts.</summary>
@@ -63,7 +63,7 @@ internal sealed class LockstepPair : IAsyncDisposable
         }
     }
 
-    /// <summary>Plays a script and looks at the tree that it leaves.</summary>
+    /// <summary>Runs a script and compares the resulting trees.</summary>
     /// <exception cref="LockstepException">The servers differ.</exception>
     public void Play(Script script)
     {
@@ -105,7 +105,7 @@ internal sealed class LockstepPair : IAsyncDisposable
         Do(new Pipeline(LockstepSide.Walker, [.. ScriptRequests.Preparations(script.World)]));
     }
 
-    /// <summary>Ends all sessions, so that no event stays unread, and compares the trees.</summary>
+    /// <summary>Closes all sessions, so that no notification stays unread, and compares the trees.</summary>
     private void Finish(World world)
     {
         for (int client = 0; client < Script.Sessions; client++)
@@ -145,14 +145,14 @@ internal sealed class LockstepPair : IAsyncDisposable
 
     private List<Observation> Do(ScriptStep step)
     {
-        // Who has no connection gets one first; who has no session yet cannot do anything else with a handshake.
+        // A client without a connection connects first. A client without a session can only do the ordinary handshake.
         bool connected = _theirs.IsConnected(step.Session);
         if (step is Pipeline && !connected)
             Do(new Handshake(step.Session, HandshakeKind.Return));
         if (step is Handshake { Kind: not HandshakeKind.Return } && !_theirs.HasSession(step.Session))
             step = new Handshake(step.Session, HandshakeKind.Return);
 
-        // What has come already is read before a connection may end: a reset loses it.
+        // Reads pending data before a step that may close the connection, because a reset would discard it.
         if (connected
             && step is Handshake { Kind: HandshakeKind.Takeover or HandshakeKind.WrongPassword } or Pipeline { MayEndConnection: true })
             Do(new Pipeline(step.Session, [Ping]));
@@ -224,7 +224,9 @@ internal sealed class LockstepPair : IAsyncDisposable
         return true;
     }
 
-    /// <summary>How many events from here on belong to one end of a session: Apache deletes in the order of a hash table.</summary>
+    /// <summary>
+    /// Counts the consecutive notifications of one session close. Apache deletes the ephemerals in hash order, so their order is ignored.
+    /// </summary>
     private int LengthOfClosing(List<Observation> ours, int from)
     {
         int to = from;
@@ -245,5 +247,5 @@ internal sealed class LockstepPair : IAsyncDisposable
 }
 
 /// <summary>The servers differ.</summary>
-/// <param name="message">How.</param>
+/// <param name="message">Describes the difference.</param>
 internal sealed class LockstepException(string message) : Exception(message);

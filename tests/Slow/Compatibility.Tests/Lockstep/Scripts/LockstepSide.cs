@@ -3,10 +3,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>One server's side of the scripts: its connections and sessions, one for each client of a script and one for the walk.</summary>
+/// <summary>The connections and sessions to one of the two servers: one for each client of a script, and one for the tree walk.</summary>
 internal sealed class LockstepSide(EndPoint server) : IDisposable
 {
-    /// <summary>The session that looks at the tree; it outlives scripts.</summary>
+    /// <summary>The session that walks the tree. It is kept across scripts.</summary>
     public const int Walker = Script.Sessions;
 
     private const int Timeout = 30_000;
@@ -16,7 +16,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
     private readonly Slot[] _slots = [.. Enumerable.Range(0, Script.Sessions + 1).Select(static _ => new Slot())];
     private LockstepLink? _passing;
 
-    /// <summary>The znode of the script.</summary>
+    /// <summary>The script's root znode.</summary>
     public string Root { get; set; } = "";
 
     /// <summary>Whether a client has a session, connected or not.</summary>
@@ -25,7 +25,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
     /// <summary>Whether a client is connected.</summary>
     public bool IsConnected(int client) => _slots[client].Link is not null;
 
-    /// <summary>Sends what a step sends.</summary>
+    /// <summary>Sends a step's requests.</summary>
     public void Begin(ScriptStep step, Func<int, long> zxidOfAge)
     {
         Slot slot = _slots[step.Session];
@@ -41,7 +41,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
         slot.Output.Clear();
     }
 
-    /// <summary>Reads what a step brings.</summary>
+    /// <summary>Reads a step's responses.</summary>
     public List<Observation> Finish(ScriptStep step)
     {
         Slot slot = _slots[step.Session];
@@ -61,7 +61,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
         return seen;
     }
 
-    /// <summary>Ends what a script left behind, asking nobody.</summary>
+    /// <summary>Closes the sessions of a failed script, without comparing the responses.</summary>
     public void Abandon()
     {
         _passing?.Dispose();
@@ -79,7 +79,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
             }
             catch (Exception e) when (e is TimeoutException or System.Net.Sockets.SocketException)
             {
-                // The server is gone; there is nothing to tidy.
+                // The server is down, so there is nothing to clean up.
             }
 
             slot.SessionId = 0;
@@ -137,7 +137,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
         _passing = null;
     }
 
-    /// <summary>The new connection is good whatever becomes of the last one.</summary>
+    /// <summary>Records a timeout on the old connection instead of throwing, because the new connection is still usable.</summary>
     private static void ReadToEndOrSilence(LockstepLink link, List<Observation> seen)
     {
         try
@@ -174,7 +174,7 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
         if (!last.MayEndConnection)
             return;
 
-        // Where the end is certain it is waited for: a ping that races it may still be answered.
+        // If the connection is certain to close, wait for that, because a ping could race the close and still be answered.
         if (EndsConnection(last, seen[^1]))
         {
             while (ReadOne(slot, Ping, seen))

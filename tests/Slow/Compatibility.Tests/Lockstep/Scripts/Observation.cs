@@ -1,9 +1,9 @@
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>One thing that a client saw.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Request">What was asked, if it is an answer.</param>
-/// <param name="Frame">The bytes; empty if there were none.</param>
+/// <summary>One observation of a client, such as a reply or a closed connection.</summary>
+/// <param name="Kind">The kind of observation.</param>
+/// <param name="Request">The request, if this is a reply.</param>
+/// <param name="Frame">The frame, or an empty array if there was none.</param>
 internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request, byte[] Frame)
 {
     public static Observation End { get; } = new(ObservationKind.End, null, []);
@@ -19,13 +19,13 @@ internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request,
     };
 }
 
-/// <summary>What a client can see.</summary>
+/// <summary>The kinds of observation.</summary>
 internal enum ObservationKind
 {
-    /// <summary>The answer to a handshake.</summary>
+    /// <summary>The response to a handshake.</summary>
     Handshake,
 
-    /// <summary>The answer to a request.</summary>
+    /// <summary>The reply to a request.</summary>
     Reply,
 
     /// <summary>A watch event.</summary>
@@ -34,6 +34,6 @@ internal enum ObservationKind
     /// <summary>The connection ended.</summary>
     End,
 
-    /// <summary>Nothing came for a long time.</summary>
+    /// <summary>No data arrived before the timeout.</summary>
     Silence,
 }

@@ -2,17 +2,17 @@ using System.Text;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>What several clients do, one after the other, on both servers.</summary>
-/// <param name="World">What kind of requests there are.</param>
-/// <param name="Steps">In this order; each is over on both servers before the next begins.</param>
+/// <summary>A sequence of steps by several clients, which runs on both servers.</summary>
+/// <param name="World">The kinds of request that it contains.</param>
+/// <param name="Steps">The steps. Each completes on both servers before the next begins.</param>
 internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
 {
-    /// <summary>Clients of one script.</summary>
+    /// <summary>The number of clients in a script.</summary>
     public const int Sessions = 4;
 
     public int Operations => Steps.Sum(static step => step is Pipeline pipeline ? pipeline.Requests.Count : 1);
 
-    /// <summary>Smaller scripts: without some steps, then with a step made smaller.</summary>
+    /// <summary>Returns candidates for shrinking: first with steps removed, then with requests removed from a step.</summary>
     public IEnumerable<Script> Smaller()
     {
         foreach (IReadOnlyList<ScriptStep> fewer in Without(Steps))
@@ -36,7 +36,7 @@ internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
         return text.ToString();
     }
 
-    /// <summary>A list without its halves, quarters, ... single elements.</summary>
+    /// <summary>Returns the list with each half removed, then each quarter, and so on down to single elements.</summary>
     private static IEnumerable<IReadOnlyList<T>> Without<T>(IReadOnlyList<T> list)
     {
         for (int size = (list.Count + 1) / 2; size > 0; size /= 2)
@@ -47,29 +47,31 @@ internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
     }
 }
 
-/// <summary>What kind of requests a script holds. Kept apart where Apache 3.8.0 goes another way, and not just in its answer.</summary>
+/// <summary>
+/// The kinds of request in a script. They are separate because in some combinations Apache 3.8.0's state diverges, not just its response.
+/// </summary>
 internal enum World
 {
-    /// <summary>Watches of all modes, on znodes that everybody may read.</summary>
+    /// <summary>Watches of all modes, on znodes that every client may read.</summary>
     Watching,
 
-    /// <summary>Access lists of all kinds, and no watches.</summary>
+    /// <summary>ACLs of all kinds, and no watches.</summary>
     Guarded,
 
-    /// <summary>Quotas; one write at a time, because Apache judges by what is applied already.</summary>
+    /// <summary>Quotas, with one write at a time, because Apache checks a quota only against the writes already applied.</summary>
     Limited,
 }
 
 /// <summary>One step of one client.</summary>
-/// <param name="Session">Which client.</param>
+/// <param name="Session">The client's index.</param>
 internal abstract record ScriptStep(int Session);
 
-/// <summary>Requests in one write, and then all their answers.</summary>
-/// <param name="Session">Which client.</param>
+/// <summary>Sends requests in one write, and then reads all their replies.</summary>
+/// <param name="Session">The client's index.</param>
 /// <param name="Requests">The requests.</param>
 internal sealed record Pipeline(int Session, IReadOnlyList<ScriptRequest> Requests) : ScriptStep(Session)
 {
-    /// <summary>Whether the connection may be gone afterwards.</summary>
+    /// <summary>Whether the server may close the connection afterwards.</summary>
     public bool MayEndConnection => Requests[^1].MayEndConnection;
 
     /// <inheritdoc/>
@@ -77,8 +79,8 @@ internal sealed record Pipeline(int Session, IReadOnlyList<ScriptRequest> Reques
 }
 
 /// <summary>A handshake.</summary>
-/// <param name="Session">Which client.</param>
-/// <param name="Kind">What kind.</param>
+/// <param name="Session">The client's index.</param>
+/// <param name="Kind">The kind of handshake.</param>
 internal sealed record Handshake(int Session, HandshakeKind Kind) : ScriptStep(Session)
 {
     /// <inheritdoc/>
@@ -88,22 +90,22 @@ internal sealed record Handshake(int Session, HandshakeKind Kind) : ScriptStep(S
 /// <summary>Kinds of handshakes.</summary>
 internal enum HandshakeKind
 {
-    /// <summary>The connection is gone, and the session comes back over a new one.</summary>
+    /// <summary>Closes the connection, and resumes the session on a new one.</summary>
     Return,
 
-    /// <summary>The session comes back while its old connection lives.</summary>
+    /// <summary>Resumes the session while its old connection is still open.</summary>
     Takeover,
 
-    /// <summary>As <see cref="Return"/>, by a client that does not know the last field.</summary>
+    /// <summary>Like <see cref="Return"/>, from an old client that omits the read-only field.</summary>
     ReturnOfOldClient,
 
-    /// <summary>Somebody else tries the session.</summary>
+    /// <summary>Tries to resume the session with a wrong password.</summary>
     WrongPassword,
 
-    /// <summary>A session that never was.</summary>
+    /// <summary>Tries to resume a session that never existed.</summary>
     UnknownSession,
 
-    /// <summary>A client that has seen the future.</summary>
+    /// <summary>Claims to have seen a zxid that the server has not reached.</summary>
     FromTheFuture,
 
     /// <summary>A new session with a timeout that is too short, closed at once.</summary>
@@ -112,6 +114,6 @@ internal enum HandshakeKind
     /// <summary>A new session with a timeout that is too long, by an old client, closed at once.</summary>
     LongTimeout,
 
-    /// <summary>A handshake that ends too early.</summary>
+    /// <summary>A truncated handshake.</summary>
     CutShort,
 }

@@ -2,9 +2,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>A difference that is accepted wherever it turns up in a script; the row of docs/compatibility.md says why.</summary>
+/// <summary>A difference that is accepted anywhere in a script. Its row in docs/compatibility.md gives the reason.</summary>
 /// <param name="Row">The name of the row.</param>
-/// <param name="Holds">Whether this is the difference that is meant: the request, Apache's code and ours.</param>
+/// <param name="Holds">Given the request, Apache's error code and Coordination's, returns whether this difference applies.</param>
 internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCode, ErrorCode, bool> Holds)
 {
     public static IReadOnlyList<ScriptDifference> All { get; } =
@@ -36,13 +36,13 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
         { OneTakesAZxid = true },
     ];
 
-    /// <summary>How often it was met.</summary>
+    /// <summary>How often the difference has occurred.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Whether a zxid is taken on one side only.</summary>
+    /// <summary>Whether the request consumes a zxid on only one of the servers.</summary>
     public bool OneTakesAZxid { get; private init; }
 
-    /// <summary>Which of these a difference between two replies is, if any.</summary>
+    /// <summary>Returns the accepted difference that matches two replies, or null.</summary>
     public static ScriptDifference? Met(Observation theirs, Observation ours)
     {
         ErrorCode their = Answer.ErrorOf(theirs);
@@ -54,15 +54,17 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
         return met;
     }
 
-    /// <summary>Whether this is "auth cut short": Apache closes, and we say why before that.</summary>
+    /// <summary>
+    /// Whether this is the "auth cut short" difference: Apache just closes the connection, and Coordination sends an error first.
+    /// </summary>
     public static bool IsAuthCutShort(Observation? theirs, Observation? ours) =>
         theirs is { Kind: ObservationKind.End }
         && ours is { Kind: ObservationKind.Reply, Request: { Operation: OpCode.Auth, Damage: not null } }
         && Answer.ErrorOf(ours) == ErrorCode.AuthFailed;
 
     /// <summary>
-    /// Whether Apache has forgotten the connection that a handshake was to end: when it closes one, it strikes out the session's present one, be that
-    /// another by now. That takes a server that is slow to notice the last close but one.
+    /// Whether Apache failed to close the old connection of a session. When it closes a connection, it forgets the session's current one,
+    /// even if that is already a newer one. This happens only if it is slow to notice the previous close.
     /// </summary>
     public static bool IsForgottenConnection(ScriptStep step, List<Observation> theirs, List<Observation> ours) =>
         step switch
@@ -70,7 +72,7 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
             Handshake { Kind: HandshakeKind.Takeover } => theirs is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }]
                 && ours is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }],
 
-            // The end of the connection that was refused comes last.
+            // The rejected connection's close is observed last.
             Handshake { Kind: HandshakeKind.WrongPassword } =>
                 theirs is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }, { Kind: ObservationKind.End }]
                 && ours is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }, { Kind: ObservationKind.End }],

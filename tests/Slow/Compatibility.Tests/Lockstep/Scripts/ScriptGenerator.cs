@@ -5,10 +5,10 @@ using static Coordination.Compatibility.Tests.Lockstep.Scripts.ScriptValues;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>Scripts at random: requests of every operation, good and bad, on few znodes, so that they meet.</summary>
+/// <summary>Generates random scripts with valid and invalid requests of every operation, on few znodes so that they interact.</summary>
 internal static class ScriptGenerator
 {
-    /// <summary>Any script.</summary>
+    /// <summary>Generates a script.</summary>
     public static readonly Gen<Script> Scripts =
         from world in Gen.Frequency((5, Gen.Constant(World.Watching)), (4, Gen.Constant(World.Guarded)), (2, Gen.Constant(World.Limited)))
         from count in world == World.Limited ? Gen.Choose(40, 120) : Gen.Choose(8, 40)
@@ -36,14 +36,17 @@ internal static class ScriptGenerator
                select (ScriptStep)new Pipeline(session, UpToSetAcl(requests));
     }
 
-    /// <summary>Apache judges what follows a setACL by the old list until the new one is applied: answers are a matter of time.</summary>
+    /// <summary>
+    /// Ends a pipeline at a setACL. Apache checks later requests against the old ACL until the new one is applied, so their results depend
+    /// on timing.
+    /// </summary>
     private static ScriptRequest[] UpToSetAcl(ScriptRequest[] requests)
     {
         int at = Array.FindIndex(requests, static request => request.Operation == OpCode.SetAcl);
         return at < 0 ? requests : requests[..(at + 1)];
     }
 
-    /// <summary>Limits and usage of znodes of the script, always well formed: others end Apache's server.</summary>
+    /// <summary>Requests for quota limits and usage. They are always well formed, because malformed ones crash Apache's server.</summary>
     private static Gen<ScriptRequest> Quotas =>
         from znode in Gen.Elements("!", "!", "!/a", "!/b")
         from hard in Gen.Elements(
@@ -84,7 +87,7 @@ internal static class ScriptGenerator
             (12, Gen.Constant<Damage?>(null)), (1, Gen.Choose(0, 999).Select(at => (Damage?)new Damage(DamageKind.Cut, at, 0))))
         select new ScriptRequest(OpCode.Auth, 0, scheme, System.Text.Encoding.UTF8.GetBytes(text)) { Xid = xid, Damage = damage };
 
-    /// <summary>What ends a connection, or might.</summary>
+    /// <summary>Requests that may close the connection.</summary>
     private static Gen<ScriptRequest> Odd => Gen.OneOf(
         Gen.Elements(0, 10, 23, 50, 99, 108, 1000, -1, -2, -12, int.MaxValue, int.MinValue).Select(code => new ScriptRequest((OpCode)code)),
         Gen.Choose(0, 7).Select(length => new ScriptRequest(OpCode.Error, (byte[][])[new byte[length]]) { IsBareFrame = true }),

@@ -4,27 +4,25 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>One request of a script. What is not the same on both servers, or in each run, stands in it as a placeholder.</summary>
-/// <param name="Operation">The operation's number; need not exist.</param>
-/// <param name="Parts">
-/// The record, field by field: a text (a leading ~ is the script's own znode, ! that of its quotas), a buffer, numbers, a boolean, null
-/// as the length -1, a <see cref="SeenZxid"/>, or an array of further parts.
-/// </param>
+/// <summary>One request of a script. Values that differ between servers or runs are represented by placeholders.</summary>
+/// <param name="Operation">The operation code, which may be invalid.</param>
+/// <param name="Parts">The record's fields: strings, buffers, numbers, booleans, null for length -1, a <see cref="SeenZxid"/>, or nested
+/// arrays. A leading ~ in a string is the script's root znode, and a leading ! is its quota znode.</param>
 internal sealed record ScriptRequest(OpCode Operation, params object?[] Parts)
 {
-    /// <summary>The xid; by default the next of its connection.</summary>
+    /// <summary>The xid, or null for the connection's next one.</summary>
     public int? Xid { get; init; }
 
-    /// <summary>What is done to the bytes before they are sent.</summary>
+    /// <summary>The corruption that is applied before sending.</summary>
     public Damage? Damage { get; init; }
 
-    /// <summary>Whether the request is sent alone and a ping after it tells whether the connection lives on.</summary>
+    /// <summary>Whether the request is sent alone, followed by a ping that shows whether the connection is still open.</summary>
     public bool MayEndConnection { get; init; }
 
-    /// <summary>Whether the bytes are a frame as they stand, without a header of a request.</summary>
+    /// <summary>Whether the bytes are sent as a frame without a request header.</summary>
     public bool IsBareFrame { get; init; }
 
-    /// <summary>The frame for one server.</summary>
+    /// <summary>Returns the frame with the placeholders resolved for one server.</summary>
     public byte[] Frame(int xid, string root, Func<int, long> zxidOfAge)
     {
         byte[] body = LockstepRequest.Bytes(Resolve(Parts, root, zxidOfAge));
@@ -66,14 +64,16 @@ internal sealed record ScriptRequest(OpCode Operation, params object?[] Parts)
         string.Concat(text.Select(static c => c is < ' ' or > '~' ? $"\\u{(int)c:x4}" : $"{c}"));
 }
 
-/// <summary>A zxid that both servers have shown, counted back from the newest; each gets its own.</summary>
+/// <summary>
+/// A placeholder for a zxid that both servers have reported, counted back from the newest. Each server gets its own value.
+/// </summary>
 /// <param name="Age">0 is the newest.</param>
 internal readonly record struct SeenZxid(int Age);
 
-/// <summary>What makes a good record a bad one.</summary>
-/// <param name="Kind">What is done.</param>
-/// <param name="At">Where, in thousandths of the length.</param>
-/// <param name="Value">What is written there.</param>
+/// <summary>A corruption of a valid record.</summary>
+/// <param name="Kind">The kind of corruption.</param>
+/// <param name="At">The position, in thousandths of the length.</param>
+/// <param name="Value">The value that is written.</param>
 internal readonly record struct Damage(DamageKind Kind, int At, int Value)
 {
     public byte[] Apply(byte[] body)
@@ -100,12 +100,12 @@ internal readonly record struct Damage(DamageKind Kind, int At, int Value)
 /// <summary>Ways to damage a record.</summary>
 internal enum DamageKind
 {
-    /// <summary>The end is missing.</summary>
+    /// <summary>The record is truncated.</summary>
     Cut,
 
-    /// <summary>Four more bytes follow.</summary>
+    /// <summary>Four bytes are appended.</summary>
     Extend,
 
-    /// <summary>Four bytes are others.</summary>
+    /// <summary>Four bytes are overwritten.</summary>
     Overwrite,
 }

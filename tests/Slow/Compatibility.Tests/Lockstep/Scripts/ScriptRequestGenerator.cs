@@ -5,7 +5,7 @@ using static Coordination.Compatibility.Tests.Lockstep.Scripts.ScriptValues;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>Requests at random, for one client in one world.</summary>
+/// <summary>Generates random requests for one client and one <see cref="World"/>.</summary>
 internal sealed class ScriptRequestGenerator
 {
     private readonly World _world;
@@ -20,7 +20,7 @@ internal sealed class ScriptRequestGenerator
         _one = Gen.Frequency((24, Creates), (30, Writes), (28, Reads), (9, Multis), (3, MultiReads), (watches, Watches));
     }
 
-    /// <summary>Any request; a few are damaged, or have an odd xid.</summary>
+    /// <summary>Any request. A few are damaged or have an unusual xid.</summary>
     public Gen<ScriptRequest> Any =>
         from request in _one
         from xid in Gen.Frequency((30, Gen.Constant<int?>(null)), (1, Gen.Elements<int?>(0, -3, -4, -8, int.MaxValue, int.MinValue)))
@@ -36,12 +36,12 @@ internal sealed class ScriptRequestGenerator
         select request;
 
     /// <summary>
-    /// A container with the flags of an ephemeral is one, for Apache, until it is applied: answers to what follows are a matter of time.
+    /// Avoids containers with ephemeral flags. Apache treats them as ephemeral until they are applied, so later results depend on timing.
     /// </summary>
     private Gen<object?[]> PartsOf(OpCode create, bool nulls = true) =>
         CreateParts(nulls).Select(parts => create == OpCode.CreateContainer && parts[^1] is 1 or 3 ? [.. parts[..^1], 2] : parts);
 
-    /// <summary>A time to live, mostly with a mode that has one; never a negative one with a mode that has none.</summary>
+    /// <summary>A create with a time to live, usually with a matching mode. Other modes never get a negative time to live.</summary>
     private Gen<object?[]> TimeToLiveParts(bool nulls) =>
         from parts in CreateParts(nulls)
         from mode in Gen.Frequency((8, Gen.Elements(5, 6)), (1, Gen.Elements(0, 1, 2, 4)))
@@ -53,7 +53,7 @@ internal sealed class ScriptRequestGenerator
     private static Gen<string?> Prefixes =>
         from parent in Paths from prefix in Gen.Elements("/s", "/e", "/", "") select (string?)(parent + prefix);
 
-    /// <summary>Below a sequential name there is a prefix only.</summary>
+    /// <summary>A sequential create gets a path prefix instead of a full name.</summary>
     private Gen<object?[]> CreateParts(bool nulls) =>
         from mode in Modes
         from path in mode is 2 or 3 ? Prefixes : Paths
@@ -115,7 +115,7 @@ internal sealed class ScriptRequestGenerator
         (5, SetParts.Select(static parts => (object?[])[(int)OpCode.SetData, false, -1, .. parts])),
         (4, from path in Paths from version in Versions select new object?[] { (int)OpCode.Check, false, -1, path, version }));
 
-    /// <summary>Parts that succeed more often than not, so that multis do.</summary>
+    /// <summary>Operations that usually succeed, so that some multis commit.</summary>
     private static Gen<object?[]> SafePart => Gen.Frequency(
         (4, from path in Gen.Elements("~/s", "~/a/s", "~/b/", "~/e")
             from mode in Gen.Elements(2, 2, 3)
@@ -177,9 +177,7 @@ internal sealed class ScriptRequestGenerator
              select (object?[])[fitting.Length, .. fitting]),
         (1, Gen.Constant<object?[]>([null])));
 
-    /// <summary>
-    /// Each client watches a path in one mode only: Apache 3.8.0 silently replaces one mode by the other.
-    /// </summary>
+    /// <summary>Each client watches a path in only one mode, because Apache 3.8.0 silently replaces one mode with another.</summary>
     private WatchMode ModeOf(string path) => ((path.Sum(static c => c) * 7 + _session) % 4) switch
     {
         2 => WatchMode.Persistent,
@@ -196,8 +194,8 @@ internal sealed class ScriptRequestGenerator
         select (Damage?)new Damage(kind, at, value);
 
     /// <summary>
-    /// Whether a request cannot become, by any other byte in it, one that must not be sent. Where znodes are watched, a create could
-    /// become one that nobody may read.
+    /// Whether overwriting bytes cannot turn the request into one that must not be sent. In scripts with watches, a create could get an ACL
+    /// that denies reads.
     /// </summary>
     private bool IsHarmless(OpCode operation) => operation switch
     {

@@ -11,22 +11,22 @@ internal static class ScriptRequests
     /// <summary>The end of a multi.</summary>
     public static readonly object?[] EndOfMulti = [-1, true, -1];
 
-    /// <summary>The entry that lets the walk see znodes with access lists.</summary>
+    /// <summary>The ACL entry that lets the tree walk read protected znodes.</summary>
     public static readonly object?[] WalkerEntry = Entry(ReadAndAdmin, "digest", DigestIdentity.Create("root:root"u8.ToArray()));
 
-    /// <summary>The entry that lets everybody read.</summary>
+    /// <summary>The ACL entry that lets every client read.</summary>
     public static readonly object?[] ReaderEntry = Entry(1, "world", "anyone");
 
-    /// <summary>The list that forbids nothing.</summary>
+    /// <summary>The open ACL.</summary>
     public static readonly object?[] Open = [1, Entry(All, "world", "anyone")];
 
     /// <summary>The walker's credentials.</summary>
     public static readonly ScriptRequest WalkerAuth = new(OpCode.Auth, 0, "digest", "root:root"u8.ToArray()) { Xid = WellKnownXid.Auth };
 
-    /// <summary>The end of a session.</summary>
+    /// <summary>The request that closes a session.</summary>
     public static readonly ScriptRequest Close = new(OpCode.CloseSession) { MayEndConnection = true };
 
-    /// <summary>What a script finds.</summary>
+    /// <summary>The requests that create a script's initial znodes.</summary>
     public static IEnumerable<ScriptRequest> Preparations(World world)
     {
         yield return new ScriptRequest(OpCode.Create, "~", null, Open, 0);
@@ -34,7 +34,7 @@ internal static class ScriptRequests
             yield return new ScriptRequest(OpCode.Create, "!", null, Open, 0);
     }
 
-    /// <summary>Everything there is to see of a znode.</summary>
+    /// <summary>The requests that read a znode's children, data and ACL.</summary>
     public static IEnumerable<ScriptRequest> Look(string path) =>
     [
         new ScriptRequest(OpCode.GetChildren2, path, false),
@@ -42,6 +42,6 @@ internal static class ScriptRequests
         new ScriptRequest(OpCode.GetAcl, path),
     ];
 
-    /// <summary>An entry of an access list.</summary>
+    /// <summary>Creates an ACL entry.</summary>
     public static object?[] Entry(int permissions, string? scheme, string? id) => [permissions, scheme, id];
 }

@@ -6,7 +6,7 @@ using Microsoft.FSharp.Core;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>Scripts at random on both servers: the same answers, the same events, the same trees.</summary>
+/// <summary>Runs random scripts on both servers, and compares the responses, notifications and trees.</summary>
 [Trait("Category", "Gate")]
 public sealed class ScriptTests
 {
@@ -15,7 +15,7 @@ public sealed class ScriptTests
     private static readonly TimeSpan TimeForShrinking = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Random_scripts_look_the_same_on_both_servers()
+    public async Task Random_scripts_produce_the_same_results_on_both_servers()
     {
         int operations = ProofScale.Of("COORDINATION_LOCKSTEP_OPERATIONS", quick: 6_000, middle: 200_000, full: 500_000);
         int seed = ProofSeed.Value;
@@ -42,7 +42,7 @@ public sealed class ScriptTests
         }
     }
 
-    /// <summary>Plays until something fails, and then as long as there is time to look for a smaller script that fails too.</summary>
+    /// <summary>Limits the time spent on shrinking after the first failure.</summary>
     private static Action<Script> Once(Action<Script> play)
     {
         long failedAt = 0;

@@ -5,7 +5,7 @@ using FsCheck.Fluent;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>What stands in the requests of scripts.</summary>
+/// <summary>Generators for the values in a script's requests.</summary>
 internal static class ScriptValues
 {
     private static readonly string[] OddPaths =
@@ -16,12 +16,12 @@ internal static class ScriptValues
         "~/a/b/c/d/e", "//", "/.", "~x",
     ];
 
-    /// <summary>Names that are created, watched and deleted: few, and those that sequential creates give.</summary>
+    /// <summary>The few znode names in use, including those that sequential creates produce.</summary>
     private static readonly Gen<string> Names = Gen.Frequency(
         (10, Gen.Elements("a", "b", "c")),
         (3, from prefix in Gen.Elements("s", "e", "") from number in Gen.Choose(0, 6) select $"{prefix}{number:d10}"));
 
-    /// <summary>Paths of znodes of a script.</summary>
+    /// <summary>Valid paths under the script's root.</summary>
     public static readonly Gen<string> GoodPaths = Gen.Frequency(
         (1, Gen.Constant("~")),
         (6, Names.Select(static name => $"~/{name}")),
@@ -31,20 +31,20 @@ internal static class ScriptValues
             from third in Names
             select $"~/{first}/{second}/{third}"));
 
-    /// <summary>Paths of all kinds.</summary>
+    /// <summary>Valid, unusual and null paths.</summary>
     public static readonly Gen<string?> Paths = Gen.Frequency(
         (60, GoodPaths.Select(static path => (string?)path)),
         (5, Gen.Elements(OddPaths).Select(static path => (string?)path)),
         (1, Gen.Constant<string?>(null)));
 
-    /// <summary>Data.</summary>
+    /// <summary>Znode data.</summary>
     public static readonly Gen<byte[]?> Data = Gen.Frequency(
         (2, Gen.Constant<byte[]?>(null)),
         (2, Gen.Constant<byte[]?>([])),
         (12, Gen.Choose(1, 40).Select(static length => (byte[]?)Encoding.ASCII.GetBytes(new string('d', length)))),
         (1, Gen.Choose(500, 5000).Select(static length => (byte[]?)new byte[length])));
 
-    /// <summary>Versions; most are none or nearly right.</summary>
+    /// <summary>Expected versions. Most are -1 or close to the real version.</summary>
     public static readonly Gen<int> Versions = Gen.Frequency(
         (8, Gen.Constant(-1)), (8, Gen.Choose(0, 3)), (1, Gen.Elements(-2, 77, int.MaxValue, int.MinValue)));
 
@@ -53,10 +53,12 @@ internal static class ScriptValues
         (10, Gen.Constant(0)), (5, Gen.Constant(1)), (5, Gen.Constant(2)), (3, Gen.Constant(3)), (2, Gen.Constant(4)),
         (1, Gen.Elements(-1, 7, 9, int.MaxValue, int.MinValue)));
 
-    /// <summary>Numbers that are written over others.</summary>
+    /// <summary>Extreme values that overwrite a record's fields.</summary>
     public static readonly Gen<int> Bombs = Gen.Elements(-1, -2, 0, 1, 5, 255, 1 << 20, 1 << 30, int.MaxValue, int.MinValue);
 
-    /// <summary>Nulls stand in the first entry only: in another one Apache fails if the rights are those of one before it.</summary>
+    /// <summary>
+    /// Only an ACL's first entry may contain nulls. In a later entry, Apache fails if an earlier one has the same permissions.
+    /// </summary>
     private static Gen<object?[]> Entry(bool nulls) =>
         from permissions in Gen.Frequency((6, Gen.Constant(31)), (6, Gen.Choose(0, 31)), (1, Gen.Elements(32, -1, 64, int.MinValue)))
         from identity in Gen.Frequency(
@@ -78,9 +80,10 @@ internal static class ScriptValues
             ? ScriptRequests.Entry(permissions, identity.Item1, identity.Item2)
             : ScriptRequests.Entry(permissions, "world", "anyone");
 
-    /// <summary>Access lists.</summary>
-    /// <param name="world">Which world: each needs an entry of its own in every list.</param>
-    /// <param name="nulls">Whether an id may be null. Inside a multi Apache fails, and never rolls back what went before.</param>
+    /// <summary>ACLs.</summary>
+    /// <param name="world">Selects the entry that every ACL must end with.</param>
+    /// <param name="nulls">Whether an ID may be null. Inside a multi, Apache then fails without rolling back the earlier
+    /// operations.</param>
     public static Gen<object?[]> AccessLists(World world, bool nulls = true) => Gen.Frequency(
         (world == World.Guarded ? 2 : 12, Gen.Constant(ScriptRequests.Open)),
         (6, from more in Gen.Choose(0, 2)
