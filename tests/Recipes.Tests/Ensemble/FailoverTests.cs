@@ -67,7 +67,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_whose_server_dies_receives_Suspended_then_Resynced_with_the_missed_change()
+    public async Task An_observer_whose_server_dies_receives_Suspended_then_Resynced_and_the_new_value()
     {
         CoordinationClient client = await _world.ConnectToLeaderAsync();
         await client.CreateAsync(Path, "before"u8.ToArray(), cancellationToken: Cancellation);
@@ -101,7 +101,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_session_is_lost_and_ephemerals_are_exact_while_every_server_dies_once()
+    public async Task No_session_is_lost_and_ephemerals_are_exact_while_servers_die_in_turn()
     {
         List<CoordinationClient> clients = [];
         for (int i = 0; i < 9; i++)

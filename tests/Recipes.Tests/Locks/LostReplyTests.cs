@@ -17,7 +17,7 @@ public sealed class LostReplyTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task A_lost_reply_leaves_one_contender_that_holds(int answer, ContenderNaming naming)
+    public async Task A_lost_reply_leaves_exactly_one_contender_which_holds_the_lock(int answer, ContenderNaming naming)
     {
         await using EmbeddedServer server = await Frozen.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
