@@ -3,13 +3,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The participants of a double barrier as one of them sees them.</summary>
-/// <param name="context">What recipes work with.</param>
-/// <param name="path">The barrier's path.</param>
-/// <param name="enough">How many open the door.</param>
+/// <summary>Manages one participant's znode in a double barrier, and tracks the other participants.</summary>
 internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int enough)
 {
-    /// <summary>The child that stands for the open door.</summary>
+    /// <summary>The name of the child that marks the barrier as open.</summary>
     public const string Ready = "ready";
 
     private const int AnyVersion = -1;
@@ -25,14 +22,10 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>The zxid at which this participant's round opened. Leaving does not wait for later arrivals.</summary>
     public long EnteredAt { get; set; }
 
-    /// <summary>The children that may be participants, in ordinal order. A nested barrier is among them too.</summary>
-    /// <param name="children">The children.</param>
-    /// <returns>Their names.</returns>
+    /// <summary>Returns the names of the children that may be participants, in ordinal order. Nested barriers are included.</summary>
     public static List<string> Of(ZnodeChildren children) => [.. children.Names.Where(static child => child != Ready)];
 
     /// <summary>Whether enough of the children are participants. A nested barrier is not ephemeral and does not count.</summary>
-    /// <param name="present">The result of <see cref="Of"/>.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>Whether there were enough when the children were listed.</returns>
     public async Task<bool> AreEnoughAsync(List<string> present, CancellationToken cancellationToken) => present.Count >= enough
         && (await Task.WhenAll(present.Select(name => IsNestedAsync(name, cancellationToken)))).Count(static nested => !nested) >= enough;
@@ -72,10 +65,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         }
     }
 
-    /// <summary>Opens a round for all participants that have arrived.</summary>
-    /// <param name="counted">The znode of a participant that was counted.</param>
-    /// <param name="data">The data of <c>ready</c>.</param>
-    /// <param name="cancellationToken">Cancels.</param>
+    /// <summary>Opens a round for all participants that have arrived. <paramref name="counted"/> is the znode of one of them.</summary>
     /// <returns>False if <paramref name="counted"/> is gone, because the remaining participants may be too few.</returns>
     public async Task<bool> TryOpenAsync(ZnodePath counted, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
@@ -90,8 +80,6 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer one. Both have version 0, so the barrier's own version
     /// counts the deletions.
     /// </summary>
-    /// <param name="children">The listing that showed the znode.</param>
-    /// <param name="cancellationToken">Cancels.</param>
     /// <returns>False if another round may have opened since the listing.</returns>
     public async Task<bool> TryCloseAsync(ZnodeChildren children, CancellationToken cancellationToken)
     {
@@ -126,7 +114,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 ZnodeChildren children = await context.Client.GetChildrenAsync(path, cancellationToken);
                 List<string> present = Of(children);
 
-                // Gone with its session, and so out already: those who are there may wait for the next meeting.
+                // The znode was deleted with its session, so this participant has already left. The others may belong to the next round.
                 if (inside is null && !present.Contains(Own.Name))
                     break;
 
@@ -164,8 +152,9 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         bool IsInside(ZnodeStat member) => member.EphemeralOwner != 0 && member.Czxid <= EnteredAt;
     }
 
-    /// <summary>Leaves without waiting. Never throws: what could not be confirmed goes on in the client.</summary>
-    /// <returns>A task.</returns>
+    /// <summary>
+    /// Leaves without waiting for the others. Never throws: the client retries an unconfirmed deletion in the background.
+    /// </summary>
     public async Task WithdrawAsync()
     {
         try
@@ -205,7 +194,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (!children.Names.Contains(Ready) || !await TryCloseAsync(children, cancellationToken))
                     return;
 
-                // Curator and kazoo participants may have arrived meanwhile and taken the old znode for their own.
+                // Curator and kazoo participants may have arrived meanwhile and mistaken the old ready znode for that of their round.
                 List<string> arrived = Of(await context.Client.GetChildrenAsync(path, cancellationToken));
                 if (await AreEnoughAsync(arrived, cancellationToken))
                     await TryOpenAsync(path / arrived[0], default, cancellationToken);
