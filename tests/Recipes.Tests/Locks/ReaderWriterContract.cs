@@ -117,9 +117,18 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     {
         int readers = 0;
         int writers = 0;
-        int together = 0;
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
-        Assert.InRange(together, 2, 8);
+        Task contention;
+
+        // Two readers hold the lock together when the others begin.
+        await using (await _one.CreateReaderWriterLock(Path).AcquireReadLockAsync(Hang.Limit))
+        await using (await _two.CreateReaderWriterLock(Path).AcquireReadLockAsync(Hang.Limit))
+        {
+            readers = 2;
+            contention = Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync));
+            Interlocked.Add(ref readers, -2);
+        }
+
+        await contention.WaitAsync(Hang.Limit * 2);
         await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
 
         async Task ContendAsync(int number)
@@ -137,9 +146,8 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
                 }
 
                 await using IDistributedLockHandle reading = await shared.AcquireReadLockAsync();
-                int now = Interlocked.Increment(ref readers);
+                Interlocked.Increment(ref readers);
                 Assert.Equal(0, Volatile.Read(ref writers));
-                together = Math.Max(together, now);
                 await Task.Delay(1);
                 Interlocked.Decrement(ref readers);
             }

@@ -30,7 +30,9 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
         {
             (EmbeddedMember former, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);
             await (isKilled ? ensemble.KillAsync(former.Id).AsTask() : ensemble.StopAsync(former.Id).AsTask()).WaitAsync(Hang.Limit);
-            await WaitAsync(ensemble, all => all.Leader?.Epoch > epoch);
+
+            // The stopped leader may have been the new leader's only follower. Until the third member joins, handshakes are refused.
+            await WaitAsync(ensemble, all => all.Leader?.Epoch is int next && next > epoch && all.Members.Count(member => member.Epoch == next) == 2);
             using RawClient writer = await ConnectAsync(ensemble.Leader!);
             RawReply created = await writer.CreateAsync($"/after-{epoch}", [1]);
             Assert.Equal(ErrorCode.Ok, created.Header.Error);

@@ -19,18 +19,19 @@ public sealed class HeldMemoryTests : IDisposable
     [InlineData(TransportKind.Streams)]
     internal async Task The_end_of_a_large_reply_does_not_hold_the_memory_of_all_of_it(TransportKind transport)
     {
-        const int Large = 16 << 20;
+        // The socket can take its whole send buffer (4 MiB on Linux) and the client's window at once. A quarter of the reply must exceed that.
+        const int Large = 32 << 20;
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxRequestSize = 2 * Large;
         await using TestServer server = await TestServer.StartAsync(options);
 
-        // With a window of one size the server's socket takes less at a time than the quarter that is looked for.
+        // A fixed receive buffer keeps the window from growing.
         using RawClient client = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 256 << 10);
         await client.HandshakeAsync(new ConnectRequest(0, 0, 30_000, 0, new byte[16], false));
         await client.CreateAsync("/large", new byte[Large]);
         await client.SendAsync(OpCode.GetData, new GetDataRequest("/large", false));
 
-        byte[] piece = new byte[64 << 10];
+        byte[] piece = new byte[256 << 10];
         (long Unsent, long Held) left;
         do
         {

@@ -43,7 +43,7 @@ public sealed class ReadOnlyClientTests
             () =>
             {
                 lock (states)
-                    return states.IndexOf(SessionState.Lost) > states.IndexOf(SessionState.ConnectedReadOnly);
+                    return states.SkipWhile(static state => state != SessionState.ConnectedReadOnly).Contains(SessionState.Lost);
             },
             Hang.Limit,
             () => string.Join(' ', states),
