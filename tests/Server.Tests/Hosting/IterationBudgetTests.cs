@@ -62,6 +62,8 @@ public sealed class IterationBudgetTests : IDisposable
         TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
         int LookOnceATurn(Replica replica, ClientTraffic traffic)
         {
+            // These calls keep the clock racing during the fsync, which would expire the session.
+            replica.Excuse(replica.Links.Single());
             sent.Add(replica.Statistics.PacketsSent);
             if (sent[^1] - sent[0] < reads + 1)
                 _ = server.Host.CallAsync(LookOnceATurn);

@@ -24,6 +24,9 @@ public sealed class ThrowingLoggerTests : IDisposable
         using TestAuthority authority = new();
         CoordinationServerOptions options = TestServer.Options(_directory.Combine("data"));
         options.MaxConnectionsPerAddress = 1;
+
+        // A warning about a slow fsync would stop the server before the first session is open.
+        options.SlowSyncThreshold = TimeSpan.FromHours(1);
         if (throughTls)
         {
             options.Tls.Port = 0;

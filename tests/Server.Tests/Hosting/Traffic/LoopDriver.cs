@@ -38,7 +38,7 @@ internal sealed class LoopDriver : IDisposable
             Words = new FourLetterCommands(
                 new HashSet<string>(), new CommandContext(replica, _storage, new CoordinationServerOptions(), _metrics, clock, new TraceMask())),
             Chance = static () => 0.5,
-            Runner = new PostingThreadRunner(clock),
+            Runner = new SameThreadRunner(clock),
             Sync = SyncStrategy.InPlace,
             Reserve = new DiskReserve(PhysicalDisk.Instance, files, bytes: 0),
             ReserveCheckInterval = TimeSpan.FromHours(1),
@@ -79,5 +79,27 @@ internal sealed class LoopDriver : IDisposable
         _metrics.Dispose();
         _storage.Dispose();
         _directory.Dispose();
+    }
+
+    /// <summary>Keeps the loop on the test's thread even after a slow fsync, so that each input is handled when its post returns.</summary>
+    private sealed class SameThreadRunner(MonotonicClock clock) : ILoopRunner
+    {
+        private readonly PostingThreadRunner _inner = new(clock);
+        private int _wasReplaced;
+
+        public void Start(Func<bool> turn, Action time) => _inner.Start(turn, time);
+
+        public void Wake(bool brief)
+        {
+            do
+                _inner.Wake(brief: false);
+            while (Interlocked.Exchange(ref _wasReplaced, 0) == 1);
+        }
+
+        public void WakeAt(long monotonicMilliseconds) => _inner.WakeAt(monotonicMilliseconds);
+
+        public void GoOnElsewhere() => Volatile.Write(ref _wasReplaced, 1);
+
+        public void Dispose() => _inner.Dispose();
     }
 }
