@@ -7,6 +7,7 @@ using Coordination.Server.Hosting;
 using Coordination.Server.Network;
 using Coordination.Server.Storage;
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Releases;
 
@@ -118,9 +119,7 @@ public sealed partial class ReleasedDataTests
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "embedded-ensemble");
-        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble
-            .StartAsync(2, new() { DataDirectory = copy.Path, Observers = 1, Configure = static (_, options) => Configure(options) })
-            .AsTask().WaitAsync(Hang.Limit);
+        await using EmbeddedEnsemble ensemble = await StartEnsembleAsync(copy, voters: 2, observers: 1);
         await using CoordinationClient client = RecordedState.Connect(ensemble.ConnectionString);
 
         await AssertMigratedTreeAsync(Expected(release, "embedded-ensemble.tree.txt"), client);
@@ -161,9 +160,7 @@ public sealed partial class ReleasedDataTests
         string[] earlier = Quarantined(1);
         Assert.NotNull(mark.Reason);
 
-        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble
-            .StartAsync(3, new() { DataDirectory = copy.Path, Configure = static (_, options) => Configure(options) })
-            .AsTask().WaitAsync(Hang.Limit);
+        await using EmbeddedEnsemble ensemble = await StartEnsembleAsync(copy, voters: 3, observers: 0);
         await using CoordinationClient client = RecordedState.Connect(ensemble[3].ConnectionString);
 
         await AssertTreeAsync(Expected(release, "repair.tree.txt"), client);
@@ -191,6 +188,21 @@ public sealed partial class ReleasedDataTests
 
     private static string[] Expected(string release, string file) => File.ReadAllLines(ReleasedFiles.PathOf(release, "expected", file));
 
+    /// <summary>With a manual clock, members do not time each other out, so a stall cannot cause an election during a write.</summary>
+    private static FakeTimeProvider StoppedClock() => new(TimeProvider.System.GetUtcNow());
+
+    private static Task<EmbeddedEnsemble> StartEnsembleAsync(TempDirectory copy, int voters, int observers)
+    {
+        EmbeddedEnsembleOptions ensemble = new()
+        {
+            DataDirectory = copy.Path,
+            Observers = observers,
+            TimeProvider = StoppedClock(),
+            Configure = static (_, options) => Configure(options),
+        };
+        return EmbeddedEnsemble.StartAsync(voters, ensemble).AsTask().WaitAsync(Hang.Limit);
+    }
+
     private static async Task AssertEnsembleAsync(string release, string name, Func<int, CoordinationServerOptions> optionsOf)
     {
         List<ServerHost> members = [];
@@ -200,7 +212,12 @@ public sealed partial class ReleasedDataTests
             for (int id = 1; id <= 3; id++)
             {
                 TaskCompletionSource serves = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                ServerEnvironment surroundings = new() { StatusChanged = (status, isServing) => _ = isServing && serves.TrySetResult() };
+                ServerEnvironment surroundings = new()
+                {
+                    Time = StoppedClock(),
+                    TimeIsGiven = true,
+                    StatusChanged = (status, isServing) => _ = isServing && serves.TrySetResult(),
+                };
                 members.Add(await ServerHost.StartAsync(optionsOf(id), surroundings, TestContext.Current.CancellationToken));
                 serving.Add(serves.Task);
             }
