@@ -79,8 +79,10 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         await ensemble.StopAsync(old.Id);
 
         // Somebody leads a later epoch by the time the old one has stopped: nobody had to notice that it is gone.
-        await ensemble.WaitForLeaderAsync().AsTask().WaitAsync(Hang.Limit);
-        Assert.True(ensemble.Leader!.Epoch > epoch);
+        // Its epoch is read only once, because it steps down if the old leader was its only follower for a tick.
+        int next = 0;
+        await ensemble.WaitAsync(all => (next = all.Leader?.Epoch ?? 0) > 0).AsTask().WaitAsync(Hang.Limit);
+        Assert.True(next > epoch);
         await ensemble.RestartAsync(old.Id);
         await ensemble.WaitForMemberAsync(old.Id).AsTask().WaitAsync(Hang.Limit);
     }

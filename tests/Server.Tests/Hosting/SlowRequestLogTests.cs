@@ -49,8 +49,11 @@ public sealed class SlowRequestLogTests : IDisposable
         await CreateAsync(client, 100, [.. Enumerable.Range(0, 17).Select(static i => $"/n{i}")]);
         Assert.Equal(10, (await LinesAsync(server)).Length);
 
+        // If the loop is setting its timer at this moment, the fake clock runs the due timers on the loop's thread instead.
         _time.Advance(TimeSpan.FromSeconds(10));
-        Assert.Contains(server.Log, static line => line.Contains("SlowRequest: suppressed 7 more", StringComparison.Ordinal));
+        await Eventually.HoldsAsync(
+            () => server.Log.Any(static line => line.Contains("SlowRequest: suppressed 7 more", StringComparison.Ordinal)),
+            Hang.Limit, () => string.Join('\n', server.Log), TestContext.Current.CancellationToken);
     }
 
     /// <summary>A reply is sent before its line is logged, so this first waits for the end of that loop iteration.</summary>

@@ -43,7 +43,7 @@ public sealed class TlsTests
         Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ServerUse)), "for another use");
         Assert.True(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse)), "a good one");
         Assert.True(await world.IsServedAsync(good.Issue("CN=bob")), "for every use");
-        Assert.Contains(world.Server.Log, static line => line.StartsWith("205 ", StringComparison.Ordinal));
+        await DiskFullTests.BecomesAsync(world.Server, "205 ");
     }
 
     [Theory]

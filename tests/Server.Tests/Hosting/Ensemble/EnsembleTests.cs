@@ -158,7 +158,16 @@ public sealed class EnsembleTests
         await using TestEnsemble ensemble = new(1) { Tick = 20 };
         await ensemble.StartAsync();
         using Socket stranger = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await stranger.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
+        try
+        {
+            await stranger.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            // A connect that completes late reports the server's reset itself.
+            return;
+        }
+
         Assert.True(await EndsAsync(stranger));
     }
 

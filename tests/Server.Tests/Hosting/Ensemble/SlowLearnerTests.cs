@@ -24,7 +24,10 @@ public sealed class SlowLearnerTests
         await BecomeObserverAsync(observer);
 
         using RawClient client = await leader.ConnectAsync();
-        await EnsembleTests.CreateManyAsync(client, "large", 1_500, size: 10_000);
+
+        // Each batch is below the backlog limit, which would otherwise also disconnect the follower when it stalls.
+        for (int batch = 0; batch < 30; batch++)
+            await EnsembleTests.CreateManyAsync(client, $"large{batch}-", 50, size: 10_000);
         await Eventually.HoldsAsync(
             () => Task.FromResult(leader.Log.Any(static line => line.Contains("its send backlog of", StringComparison.Ordinal)
                 || line.Contains("bytes unread (limit", StringComparison.Ordinal))),
