@@ -42,6 +42,10 @@ public sealed class SlowSubscriberTests : IDisposable
         FakeClient client = world.NewClient();
         await using IPersistentNode node = client.KeepNode("/kept/slow");
         await using IServiceRegistration service = client.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });
+
+        // A status that is published during a subscription would be delivered on this thread and block it.
+        await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
+        await service.Status.WaitForAsync(static status => status.State == RegistrationState.Registered, CancellationToken.None).WaitAsync(Hang.Limit);
         await UntilOwnedAsync();
         using IDisposable one = node.Status.Subscribe(new SecondHangs<PersistentNodeStatus>(_release));
         using IDisposable other = service.Status.Subscribe(new SecondHangs<RegistrationStatus>(_release));

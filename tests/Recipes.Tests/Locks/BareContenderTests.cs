@@ -57,16 +57,20 @@ public sealed class BareContenderTests
     {
         await using var world = new FakeWorld();
         FakeClient client = world.NewClient();
-        await using IDistributedLockHandle held = await client.CreateLock(Path, Options).AcquireAsync();
+
+        // The holder watches its znode after a delay, which must not elapse before the fault is in place.
+        var time = new ObservedTimeProvider();
+        var locks = new DistributedLockProvider(RecipeContext.Of(client) with { Time = time }, Options);
+        await using IDistributedLockHandle held = await locks.CreateLockAt(Path).AcquireAsync();
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Before = (step, path, _) => step == "exists" && refused.TrySetResult()
             ? throw new CoordinationException(ErrorCode.ThrottledOp, "Too many requests.", path)
             : Task.CompletedTask;
-        await refused.Task.WaitAsync(Hang.Limit);
+        await time.AdvanceUntilAsync(refused.Task, TimeSpan.FromSeconds(1));
 
         await world.NewClient().DeleteAsync($"{Path}/{world.Tree.Children(Path).Single()}");
 
-        await RecipeWorld.UntilCancelledAsync(held.HandleLostToken);
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => held.HandleLostToken.IsCancellationRequested, "the lock is lost");
     }
 
     [Fact]
@@ -123,6 +127,6 @@ public sealed class BareContenderTests
             async () => await client.CreateLock(Path, Options).AcquireAsync(cancellationToken: cancel.Token));
 
         await RecipeWorld.UntilChildrenAsync(client, Path, 0);
-        Assert.Equal(0, client.Holds);
+        await RecipeWorld.UntilAsync(() => Task.FromResult(client.Holds == 0), "nothing needs the session any more");
     }
 }

@@ -347,7 +347,8 @@ public sealed class LockFaultTests : IAsyncDisposable
         int taken = 0;
         client.Before = (_, _, _) =>
         {
-            if (taken++ == step)
+            // A waiter checks and watches its predecessor concurrently.
+            if (Interlocked.Increment(ref taken) == step + 1)
             {
                 action();
                 reached.SetResult();

@@ -49,8 +49,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await value.SetAsync(3);
         await UntilAsync(() => value.Current.Value == 3);
 
-        _client.Freshness = Freshness.Resynced;
-        _world.Tree.Restore(backup);
+        Restore(backup);
 
         Assert.Equal(6, (await value.UpdateAsync(static old => old + 5, limit.Token)).Value);
         await UntilAsync(() => value.Current.Value == 6);
@@ -69,8 +68,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
             await value.SetAsync(newer);
         await UntilAsync(() => value.Current.Value == 4);
 
-        _client.Freshness = Freshness.Resynced;
-        _world.Tree.Restore(backup);
+        Restore(backup);
         await UntilAsync(() => value.Current.Freshness == Freshness.Resynced);
         _client.Freshness = Freshness.Live;
         _world.Tree.Set("/value", new byte[] { 0, 0, 0, 5 }, version: null);
@@ -121,6 +119,13 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromSeconds(1));
         return true;
     }
+
+    /// <summary>Changes the data and the freshness in one step, so that no stream reports the old data as resynced.</summary>
+    private void Restore(Znode backup) => _world.Tree.AtOnce(() =>
+    {
+        _world.Tree.Restore(backup);
+        return _client.Freshness = Freshness.Resynced;
+    });
 
     private void Register(string id) => _world.Tree.Create(
         (ZnodePath)"/services/s" / id, ServiceInstanceJson.Write(new() { Name = "s", Id = id }), new() { CreateParents = true }, session: 0);

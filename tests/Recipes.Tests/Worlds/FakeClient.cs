@@ -203,7 +203,7 @@ internal sealed class FakeClient : ICoordinationClient
     public IZnodeTransaction BeginTransaction() => new FakeTransaction(this, _tree);
 
     public IObservable<ZnodeView> Observe(ZnodePath path) =>
-        Follow(path, () => _tree.Find(path)).Select(znode => new ZnodeView(path, znode, Freshness));
+        Follow(path, () => _tree.AtOnce(() => new ZnodeView(path, _tree.Find(path), Freshness)));
 
     public IObservable<ChildrenView> ObserveChildren(ZnodePath path) => Follow(path, () =>
         new ChildrenView(path, _tree.Find(path) is { } znode ? new(path, _tree.Children(path), znode.Stat) : null, Freshness.Live));
