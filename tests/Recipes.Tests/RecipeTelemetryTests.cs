@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>What the recipes report to a tracing or metrics backend.</summary>
+[Collection(nameof(ProcessWideTracing))]
 public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedWorld())
 {
     [Fact]

@@ -62,7 +62,7 @@ public sealed class LockHandoverTests
         Task impatient = log.Other.CreateLock(Path).AcquireAsync(cancellationToken: giveUp.Token).AsTask();
         await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
         Task<IDistributedLockHandle> waiting = await WaitAsync(log);
-        log.Requests.Clear();
+        log.Watches.Clear();
 
         await giveUp.CancelAsync();
 
@@ -94,7 +94,7 @@ public sealed class LockHandoverTests
     /// <summary>Starts an acquisition, and returns it when it is waiting.</summary>
     private static async Task<Task<IDistributedLockHandle>> WaitAsync(RequestLog log)
     {
-        log.Requests.Clear();
+        log.Watches.Clear();
         Task<IDistributedLockHandle> waiting = log.Client.CreateLock(Path).AcquireAsync().AsTask();
         await UntilWatchingAsync(log);
         return waiting;
@@ -102,7 +102,7 @@ public sealed class LockHandoverTests
 
     private static async Task UntilWatchingAsync(RequestLog log)
     {
-        await RecipeWorld.UntilAsync(() => Task.FromResult(log.Requests.Contains(OpCode.GetData)), "the waiter sets its watch");
+        await RecipeWorld.UntilAsync(() => Task.FromResult(!log.Watches.IsEmpty), "the waiter sets its watch");
 
         // Requests are answered in order, so the watch is set when this returns.
         await log.Client.ExistsAsync(Path);

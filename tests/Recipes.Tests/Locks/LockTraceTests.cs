@@ -5,6 +5,7 @@ using Coordination.Client;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A waiter's trace names the lock's holder and links to the holder's trace.</summary>
+[Collection(nameof(ProcessWideTracing))]
 public sealed class LockTraceTests : IAsyncDisposable
 {
     private readonly FakeWorld _world = new();

@@ -34,6 +34,9 @@ internal sealed class RequestLog : IAsyncDisposable
     /// <summary>The server paths of its <c>exists</c> requests.</summary>
     public ConcurrentQueue<string> StatReads { get; } = new();
 
+    /// <summary>The server paths of its <c>getData</c> requests that set a watch.</summary>
+    public ConcurrentQueue<string> Watches { get; } = new();
+
     public long ResponseBytes => Interlocked.Read(ref _responseBytes);
 
     public static async Task<RequestLog> StartAsync(string chroot = "")
@@ -64,6 +67,8 @@ internal sealed class RequestLog : IAsyncDisposable
     {
         if (type == OpCode.Exists)
             StatReads.Enqueue(RawClient.ReadRecord<ExistsRequest>(body).Path);
+        if (type == OpCode.GetData && RawClient.ReadRecord<GetDataRequest>(body) is { Watch: true } read)
+            Watches.Enqueue(read.Path);
         Requests.Enqueue(type);
     }
 }
