@@ -21,7 +21,7 @@ public sealed class HistoryResetTests
     public async Task The_application_is_notified_that_the_servers_data_was_replaced()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = _serverClock }, stop);
+        await using EmbeddedServer server = await StartServerAsync(stop);
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);
         for (int i = 0; i < 20; i++)
             await client.CreateAsync($"/{i}", cancellationToken: stop);
@@ -47,7 +47,7 @@ public sealed class HistoryResetTests
     public async Task A_call_rejected_by_a_server_with_older_data_names_the_likely_cause()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = _serverClock }, stop);
+        await using EmbeddedServer server = await StartServerAsync(stop);
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.OperationTimeout = ClientInternals.Instant, _clock);
         await client.ConnectAsync(stop);
         for (int i = 0; i < 20; i++)
@@ -197,6 +197,10 @@ public sealed class HistoryResetTests
     private static ZnodeStat StatOf(long czxid) => new(czxid, czxid, 0, 0, 0, 0, 0, 0, 0, 0, czxid);
 
     private static Znode Made(long ctime) => new("/x", default, StatOf(5) with { Ctime = ctime });
+
+    // While the server is down, the system could give an ephemeral port to another test.
+    private ValueTask<EmbeddedServer> StartServerAsync(CancellationToken cancellationToken) =>
+        EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = _serverClock }, cancellationToken);
 
     private CoordinationClient NewClient(ScriptedServer server) =>
         TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);

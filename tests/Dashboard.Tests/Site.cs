@@ -55,6 +55,8 @@ internal sealed class Site : IAsyncDisposable
         EmbeddedServer? server = connectionString is null
             ? await EmbeddedServer.StartAsync(new()
             {
+                // Tests stop the server. Meanwhile, the system could give an ephemeral port to another test.
+                Port = LoopbackPort.Free(),
                 TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow),
                 Configure = static options => options.FourLetterWords = new HashSet<string> { "srvr", "mntr" },
             })

@@ -43,6 +43,9 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
         CoordinationClient client = await ConnectAsync(null);
         int port = ((IPEndPoint)client.Session.Server!).Port;
         await Ensemble.GiveLeadershipAsync(Ensemble.Members.Single(member => member.Port == port).Id, Hang.Limit, Cancellation);
+
+        // The transfer can break the connection, and a write that is sent on it would have an unknown outcome.
+        await client.SyncAsync("/", Cancellation);
         return client;
     }
 

@@ -29,6 +29,8 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _world.KillLeaderAsync();
 
+        // A sync waits for the reconnect. A confirmation that is sent on the broken connection fails instead.
+        await holder.SyncAsync(Path, Cancellation);
         Assert.True(await hold.ConfirmAsync(Cancellation));
         Assert.False(hold.HandleLostToken.IsCancellationRequested);
         Assert.Equal(session, holder.Session.Id);
@@ -53,6 +55,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         for (int round = 0; round < 2; round++)
         {
             EmbeddedMember killed = await _world.KillLeaderAsync();
+            await client.SyncAsync(Path, Cancellation);
             Assert.True(await term.ConfirmAsync(Cancellation));
             await _world.BringBackAsync(killed);
         }
@@ -124,7 +127,12 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 
         Assert.Equal(sessions, clients.Select(static client => client.Session.Id));
         for (int i = 0; i < clients.Count; i += 2)
+        {
+            // Only a connected client can close its session.
+            await clients[i].SyncAsync("/", Cancellation);
             await clients[i].DisposeAsync();
+        }
+
         foreach (EmbeddedMember member in _world.Ensemble.Members)
         {
             CoordinationClient witness = await _world.ConnectAsync(member);
