@@ -24,11 +24,19 @@ public sealed class LostReplyTests
         await using var observer = Frozen.CreateClient(server.ConnectionString);
         await using var client = Frozen.CreateClient(proxy.ConnectionString);
         await client.ConnectAsync();
-        _ = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
+        Task cut = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
 
         await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
-        await RecipeWorld.UntilAsync(async () => await handle.ConfirmAsync(), "the hold is confirmed");
+        // The acquisition has at least four responses: two parents, the contender and the listing. Confirmations cause the later ones.
+        Assert.True(cut.IsCompleted || answer > 4, "The acquisition lost no response.");
+        await RecipeWorld.UntilAsync(
+            async () =>
+            {
+                bool wasCut = cut.IsCompleted;
+                return await handle.ConfirmAsync() && wasCut;
+            },
+            "the hold is confirmed after the lost response");
         string name = Assert.Single(await RecipeWorld.ChildrenAsync(observer, Path));
         Assert.Equal(naming == ContenderNaming.Medallion ? null : name, handle.HolderPath?.Name);
     }

@@ -10,6 +10,9 @@ namespace Coordination.Recipes.Tests;
 /// </summary>
 public sealed class EveryFrameTests
 {
+    // Every recipe at least creates, lists, confirms and deletes. A later frame may never be sent.
+    private const int CertainFrames = 4;
+
     public static TheoryData<string> Recipes => Contention.Names;
 
     [Theory]
@@ -50,11 +53,17 @@ public sealed class EveryFrameTests
         for (int frame = 1; frame <= frames; frame++)
         {
             foreach (FrameDirection direction in (FrameDirection[])[FrameDirection.ToServer, FrameDirection.ToClient])
-                await OnceAsync(contention, server, observer, (proxy, client) => fault(server, proxy, client, direction, frame), $"{direction} {frame}");
+            {
+                Task met = await OnceAsync(
+                    contention, server, observer, (proxy, client) => fault(server, proxy, client, direction, frame), $"{direction} {frame}");
+                if (frame <= CertainFrames)
+                    await met.WaitAsync(Hang.Limit);
+            }
         }
     }
 
-    private static async Task OnceAsync(
+    /// <summary>Runs one acquisition, and returns the task that completes when the fault has happened.</summary>
+    private static async Task<Task> OnceAsync(
         Contention contention, EmbeddedServer server, CoordinationClient observer, Func<FaultProxy, CoordinationClient, Task> fault, string where)
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -87,5 +96,6 @@ public sealed class EveryFrameTests
 
         foreach (string queue in contention.Queues)
             await RecipeWorld.UntilChildrenAsync(observer, queue, 0);
+        return met;
     }
 }
