@@ -242,8 +242,14 @@ public sealed class EmbeddedMember
     private async Task SeeFaultAsync(ServerHost host)
     {
         await host.Faulted.ConfigureAwait(false);
-        if (ReferenceEquals(host, _host))
-            See(Sight.Stopped);
+
+        // The check takes its turn among the lifecycle operations, so that it cannot mark a restarted member as stopped.
+        await DoAsync(() =>
+        {
+            if (ReferenceEquals(host, _host))
+                See(Sight.Stopped);
+            return Task.CompletedTask;
+        }).ConfigureAwait(false);
     }
 
     private void See(Sight sight)

@@ -1,5 +1,6 @@
 using System.Net;
 using Coordination.Server.Hosting;
+using Coordination.Server.Network;
 using Coordination.Server.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -14,16 +15,18 @@ public sealed class EmbeddedServer : IAsyncDisposable
     private readonly EmbeddedServerOptions _options;
     private readonly ServerEnvironment _surroundings;
     private readonly bool _ownsDirectory;
+    private readonly ReservedPort? _reservation;
     private ServerHost _host;
     private int _isDeleted;
 
-    private EmbeddedServer(EmbeddedServerOptions options, ServerEnvironment surroundings, ServerHost host, string directory, bool ownsDirectory)
+    private EmbeddedServer(EmbeddedServerOptions options, ServerEnvironment surroundings, ServerHost host, string directory, ReservedPort? reservation)
     {
+        _reservation = reservation;
         _options = options;
         _surroundings = surroundings;
         _host = host;
         DataDirectory = directory;
-        _ownsDirectory = ownsDirectory;
+        _ownsDirectory = options.DataDirectory is null;
         Port = host.Endpoint.Port;
         SecurePort = host.SecureEndpoint?.Port;
         ConnectionString = ReachableFromHere(host.Endpoint).ToString();
@@ -68,14 +71,20 @@ public sealed class EmbeddedServer : IAsyncDisposable
             surroundings = surroundings with { Time = time, TimeIsGiven = true };
         bool ownsDirectory = options.DataDirectory is null;
         string directory = options.DataDirectory ?? Directory.CreateTempSubdirectory("coordination-").FullName;
+        ReservedPort? reservation = null;
         try
         {
-            ServerHost host = await StartHostAsync(options.ToServerOptions(directory, options.Port), surroundings, cancellationToken);
-            return new EmbeddedServer(options, surroundings, host, directory, ownsDirectory);
+            // Without a reservation, the system could give the port to another program while this server is stopped.
+            CoordinationServerOptions server = options.ToServerOptions(directory, options.Port);
+            if (NativeLinux.IsEnabled && server.Port == 0 && IPAddress.Loopback.Equals(server.ListenAddress))
+                server.Port = (reservation = new ReservedPort()).Port;
+            return new EmbeddedServer(options, surroundings, await StartHostAsync(server, surroundings, cancellationToken), directory, reservation);
         }
-        catch when (ownsDirectory)
+        catch
         {
-            Directory.Delete(directory, recursive: true);
+            reservation?.Dispose();
+            if (ownsDirectory)
+                Directory.Delete(directory, recursive: true);
             throw;
         }
     }
@@ -123,6 +132,7 @@ public sealed class EmbeddedServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync().ConfigureAwait(false);
+        _reservation?.Dispose();
         if (_ownsDirectory && Interlocked.Exchange(ref _isDeleted, 1) == 0 && Directory.Exists(DataDirectory))
             Directory.Delete(DataDirectory, recursive: true);
     }
