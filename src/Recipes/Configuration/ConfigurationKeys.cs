@@ -13,6 +13,9 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     /// <summary>The name starts with the key delimiter, so it would not be useful as a key of its own.</summary>
     public const string ExtraKeysName = ":extra-keys";
 
+    /// <summary>The most levels that a key can have. The index of sections needs memory in proportion to a key's length times its depth.</summary>
+    public const int MaxDepth = 100;
+
     /// <summary>Includes the brackets of a list index, as in <c>servers[0].name</c>.</summary>
     private static readonly char[] SpringSeparators = ['/', '.', '[', ']'];
 
@@ -33,6 +36,13 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
     /// <summary>Why <see cref="Values"/> must not be used, or null.</summary>
     public InvalidDataException? Error => SubtreeSnapshot.SizeError(_znodes.Count, roots[0]) ?? _errors.Values.FirstOrDefault();
+
+    /// <summary>Checks the depth of a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <returns>A sentence that states the limit if the key exceeds <see cref="MaxDepth"/>, otherwise null.</returns>
+    public static string? DepthViolation(string key) => key.AsSpan().Count(':') < MaxDepth
+        ? null
+        : $"The key that starts with '{InstanceReport.Clean(key[..40])}' has more than {MaxDepth} levels. Use a shorter key.";
 
     public void Apply(SubtreeChanges changes)
     {
@@ -70,6 +80,12 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         return string.Join(ConfigurationPath.KeyDelimiter, layout == ConfigurationLayout.SpringCloud
             ? relative.Split(SpringSeparators, StringSplitOptions.RemoveEmptyEntries)
             : relative.Split('/'));
+    }
+
+    private static void CheckDepth(IEnumerable<string> keys)
+    {
+        if (keys.Select(DepthViolation).FirstOrDefault(static violation => violation is not null) is { } message)
+            throw new InvalidDataException(message);
     }
 
     private bool HoldsExtraKeys(ZnodePath path) => path.Name == ExtraKeysName && roots.Contains(path.Parent);
@@ -118,6 +134,8 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
             else if (KeyOf(path) is { } key)
             {
                 string? value = znode is null || (znode.Data.IsEmpty && _childCounts.ContainsKey(path)) ? null : TextOf(znode);
+                if (value is not null)
+                    CheckDepth([key]);
                 UpdateKey(path, key, isSupplied: value is not null, value);
             }
             else if (!roots.Contains(path))
@@ -139,14 +157,14 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     {
         ConfigurationValues next = znode is null
             ? ConfigurationValues.Empty
-            : ConfigurationValues.From(ConfigurationText.Flatten(znode, TextOf(znode)));
+            : ConfigurationValues.From(Flatten(znode));
         Touched.UnionWith(next.Keys.Keys.Concat(Values.Keys.Keys));
         Values = next;
     }
 
     private void UpdateExtraKeys(ZnodePath path, Znode? znode)
     {
-        IDictionary<string, string?>? next = znode is null ? null : ConfigurationText.Flatten(znode, TextOf(znode));
+        IDictionary<string, string?>? next = znode is null ? null : Flatten(znode);
         _extraKeys.Remove(path, out ICollection<string>? previous);
         foreach (string key in previous ?? [])
             UpdateKey(path, key, isSupplied: false, value: null);
@@ -182,6 +200,13 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
             _suppliers.Remove(key);
             Values = Values.Without(key);
         }
+    }
+
+    private IDictionary<string, string?> Flatten(Znode znode)
+    {
+        IDictionary<string, string?> keys = ConfigurationText.Flatten(znode, TextOf(znode));
+        CheckDepth(keys.Keys);
+        return keys;
     }
 
     private string TextOf(Znode znode)

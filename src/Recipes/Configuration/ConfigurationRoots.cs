@@ -17,6 +17,8 @@ internal static class ConfigurationRoots
             throw new InvalidOperationException($"The configuration root '{source.Root}' is not a valid znode path: {reason}.");
         if (Of(source).FirstOrDefault(static path => ZnodePath.Violation(path) is not null) is { } broken)
             throw new InvalidOperationException($"ApplicationName and Profiles produce the invalid znode path '{broken}'.");
+        if (RolloutPaths.IsReserved(source.Root))
+            throw new InvalidOperationException($"The configuration root '{source.Root}' is reserved for rollout status and history.");
         return [.. Of(source).Select(static path => (ZnodePath)path)];
     }
 

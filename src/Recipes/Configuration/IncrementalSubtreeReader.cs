@@ -38,7 +38,7 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
     {
         int before = _pending.Count;
         if (tracker.TakeChanges() is { } paths)
-            _pending.UnionWith(paths);
+            _pending.UnionWith(paths.Select(RolloutPaths.AffectedBy).OfType<ZnodePath>());
         else
             IsBroken = true;
         return _pending.Count > before;
@@ -94,7 +94,7 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
             foreach (ZnodePath[] parents in level.Where(path => _read[path] is { Stat.NumChildren: > 0 }).Chunk(MaxInFlight))
             {
                 ZnodePath[][] lists = await Task.WhenAll(parents.Select(parent => ListAsync(parent, cancellationToken)));
-                next.AddRange(lists.SelectMany(static list => list));
+                next.AddRange(lists.SelectMany(static list => list).Where(static path => !RolloutPaths.IsReserved(path)));
             }
 
             level = [.. next];
@@ -118,7 +118,13 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
     private void Store(ZnodePath[] paths, IReadOnlyList<Znode?> znodes)
     {
         for (int i = 0; i < paths.Length; i++)
+        {
             _read[paths[i]] = znodes[i];
+
+            // Only the parent's stat has the zxid of a delete.
+            if (znodes[i] is null && !roots.Contains(paths[i]))
+                _pending.Add(paths[i].Parent);
+        }
     }
 
     private async Task<ZnodePath[]> ListAsync(ZnodePath parent, CancellationToken cancellationToken)

@@ -19,7 +19,7 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
     {
         (_client, _roots) = (client, roots);
         _subscription = roots.Select(root => client.ObserveTree(root).RetryRefused(onError, time)).Merge()
-            .Where(static change => change.Kind != TreeChangeKind.Suspended)
+            .Where(static change => change.Kind != TreeChangeKind.Suspended && RolloutPaths.AffectedBy(change.Path) is not null)
             .Subscribe(
                 change =>
                 {

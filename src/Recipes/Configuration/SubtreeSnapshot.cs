@@ -10,6 +10,31 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     /// <summary>A tree with more znodes than this is no configuration; reading stops rather than filling the memory.</summary>
     public const int MaxZnodes = 50_000;
 
+    private const int MaxPasses = 10;
+
+    /// <summary>Reads subtrees, and repeats the read if they change meanwhile.</summary>
+    /// <exception cref="InvalidDataException">The tree is too large.</exception>
+    /// <exception cref="TimeoutException">The znodes change faster than they can be read.</exception>
+    public static async Task<SubtreeSnapshot> ReadAsync(ICoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
+    {
+        // A tracker lets the read finish even while one key changes constantly.
+        if (client is CoordinationClient tracked
+            && await ZnodeChangeTracker.TryStartAsync(tracked, roots, static () => { }, cancellationToken) is { } tracker)
+        {
+            using var reader = new IncrementalSubtreeReader(client, roots, tracker);
+            if (await reader.TryReadAsync(everything: true, cancellationToken) is { } changes)
+                return new([.. changes.Znodes.Values.OfType<Znode>()]);
+        }
+
+        for (int pass = 0; pass < MaxPasses; pass++)
+        {
+            if (await TryReadAsync(client, roots, cancellationToken) is { } subtree)
+                return subtree;
+        }
+
+        throw new TimeoutException($"The znodes under {roots[0]} change faster than they can be read. Try again.");
+    }
+
     /// <summary>
     /// Reads subtrees. Data and children are read once, then every stat a second time: if nothing differs, each znode was unchanged from
     /// its first to its second reading, hence all of them stood so together at the moment between the two passes.
@@ -32,7 +57,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
             if (SizeError(read.Count + level.Length, roots[0]) is { } tooLarge)
                 throw tooLarge;
 
-            Entry?[] entries = await Task.WhenAll(level.Select(path => ReadAsync(client, path, cancellationToken)));
+            Entry?[] entries = await Task.WhenAll(level.Select(path => ReadEntryAsync(client, path, cancellationToken)));
             bool atRoots = read.Count + absent.Count == 0;
             if (atRoots)
                 absent.AddRange(level.Where((_, i) => entries[i] is null));
@@ -41,7 +66,8 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
 
             Entry[] present = [.. entries.OfType<Entry>()];
             read.AddRange(present);
-            level = [.. present.SelectMany(static e => e.Children.Names.Select(name => e.Znode.Path / name))];
+            level = [.. present.SelectMany(static e => e.Children.Names.Select(name => e.Znode.Path / name))
+                .Where(static path => !RolloutPaths.IsReserved(path))];
         }
 
         IEnumerable<Task<bool>> unchanged = read.Select(entry => IsUnchangedAsync(client, entry, cancellationToken));
@@ -57,7 +83,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     public static InvalidDataException? SizeError(int count, ZnodePath root) =>
         count > MaxZnodes ? new($"The configuration under {root} exceeds the limit of {MaxZnodes} znodes. Use a smaller subtree.") : null;
 
-    private static async Task<Entry?> ReadAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    private static async Task<Entry?> ReadEntryAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {
         Task<Znode?> data = client.TryGetAsync(path, cancellationToken).AsTask();
         Task<ZnodeChildren> children = client.GetChildrenAsync(path, cancellationToken).AsTask();

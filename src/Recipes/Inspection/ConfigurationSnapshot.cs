@@ -16,15 +16,14 @@ public sealed class ConfigurationSnapshot
     /// </summary>
     public const string ExtraKeysName = ConfigurationKeys.ExtraKeysName;
 
-    private const int MaxPasses = 10;
-
     private readonly ConfigurationKeys _keys;
 
     private ConfigurationSnapshot(CoordinationConfigurationSource source, ZnodePath[] roots, IEnumerable<Znode> znodes)
     {
         List<string> warnings = [];
         Roots = roots;
-        Znodes = [.. znodes.Where(znode => Array.Exists(roots, znode.Path.IsAtOrBelow)).OrderBy(static znode => znode.Path)];
+        Znodes = [.. znodes.Where(znode => Array.Exists(roots, znode.Path.IsAtOrBelow) && !RolloutPaths.IsReserved(znode.Path))
+            .OrderBy(static znode => znode.Path)];
         _keys = new(roots, source.Layout, warnings.Add);
         _keys.Apply(new(Znodes.ToDictionary(static znode => znode.Path, static znode => (Znode?)znode), IsComplete: true));
         Warnings = warnings;
@@ -75,23 +74,7 @@ public sealed class ConfigurationSnapshot
         ArgumentNullException.ThrowIfNull(source);
         ZnodePath[] roots = ConfigurationRoots.PathsOf(source);
         await CallerContext.Leave();
-
-        // A tracker lets the read finish even while one key changes constantly.
-        if (client is CoordinationClient tracked
-            && await ZnodeChangeTracker.TryStartAsync(tracked, roots, static () => { }, cancellationToken) is { } tracker)
-        {
-            using var reader = new IncrementalSubtreeReader(client, roots, tracker);
-            if (await reader.TryReadAsync(everything: true, cancellationToken) is { } changes)
-                return new(source, roots, changes.Znodes.Values.OfType<Znode>());
-        }
-
-        for (int pass = 0; pass < MaxPasses; pass++)
-        {
-            if (await SubtreeSnapshot.TryReadAsync(client, roots, cancellationToken) is { } subtree)
-                return new(source, roots, subtree.Znodes);
-        }
-
-        throw new TimeoutException($"The znodes under {source.Root} change faster than they can be read. Try again.");
+        return new(source, roots, (await SubtreeSnapshot.ReadAsync(client, roots, cancellationToken)).Znodes);
     }
 
     /// <summary>Finds the znodes that supply a key.</summary>

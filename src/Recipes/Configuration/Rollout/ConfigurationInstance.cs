@@ -1,0 +1,42 @@
+namespace Coordination.Recipes;
+
+/// <summary>Specifies what a running instance did with the configuration.</summary>
+public enum RolloutState
+{
+    /// <summary>The instance has not confirmed the configuration. It is behind or disconnected, has stopped, or has lost its session.</summary>
+    Unknown,
+
+    /// <summary>The instance uses the configuration.</summary>
+    Applied,
+
+    /// <summary>The instance rejected the configuration and keeps its last valid values.</summary>
+    Rejected,
+}
+
+/// <summary>Describes one running configuration source and what it did with the configuration.</summary>
+public sealed record ConfigurationInstance
+{
+    /// <summary>Gets an identifier that stays the same while the source runs.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Gets the name of the application, or an empty string if the report cannot be read.</summary>
+    public string Application { get; init; } = "";
+
+    /// <summary>Gets the name of the machine, or an empty string if the report cannot be read.</summary>
+    public string Host { get; init; } = "";
+
+    /// <summary>Gets the process id, or 0 if the report cannot be read.</summary>
+    public int ProcessId { get; init; }
+
+    /// <summary>Gets the zxid of the newest change that the instance has processed, or 0 if its root does not exist.</summary>
+    public long Zxid { get; init; }
+
+    /// <summary>Gets what the instance did with the configuration.</summary>
+    public RolloutState State { get; init; }
+
+    /// <summary>
+    /// Gets the reason why the state is not <see cref="RolloutState.Applied"/>, or <see langword="null"/> if it is. The reason is one line
+    /// and never contains a configuration value.
+    /// </summary>
+    public string? Reason { get; init; }
+}

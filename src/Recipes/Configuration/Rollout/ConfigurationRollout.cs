@@ -1,0 +1,178 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Shows which running instances have applied the configuration under a root, and waits for them after a write.</summary>
+/// <remarks>
+/// Sources that were added with <c>AddConfiguration</c> report their state. An instance is found if it uses the same root, and its chroot
+/// is this client's chroot or is under it. This class only reads.
+/// </remarks>
+public sealed class ConfigurationRollout
+{
+    private const int MaxInFlight = 256;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ICoordinationClient _client;
+    private readonly ZnodePath _root;
+    private readonly TimeProvider _time;
+    private readonly Entry[] _before;
+
+    private ConfigurationRollout(ICoordinationClient client, ZnodePath root, TimeProvider time, Entry[] before) =>
+        (_client, _root, _time, _before) = (client, root, time, before);
+
+    /// <summary>Gets the number of instances that reported when <see cref="BeginAsync"/> was called.</summary>
+    public int InstanceCount => _before.Length;
+
+    /// <summary>Lists the instances of a root, and compares each with the current configuration.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="root">The configuration root, as passed to <c>AddConfiguration</c>.</param>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The instances, sorted by application and host. The list is empty if no instance reports.</returns>
+    /// <exception cref="AccessDeniedException">The client has no permission to list the reports.</exception>
+    public static async Task<IReadOnlyList<ConfigurationInstance>> GetInstancesAsync(
+        ICoordinationClient client, ZnodePath root, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        await CallerContext.Leave();
+        return await new ConfigurationRollout(client, root, TimeProvider.System, []).WaitAsync(TimeSpan.Zero, cancellationToken);
+    }
+
+    /// <summary>Records which instances are running. Call it before you write, and call <see cref="WaitAsync"/> after the write.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="root">The configuration root, as passed to <c>AddConfiguration</c>.</param>
+    /// <param name="timeProvider">The clock of the wait, or <see langword="null"/> for the system clock.</param>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The rollout. It holds no resources.</returns>
+    /// <exception cref="AccessDeniedException">The client has no permission to list the reports.</exception>
+    public static async Task<ConfigurationRollout> BeginAsync(
+        ICoordinationClient client, ZnodePath root, TimeProvider? timeProvider = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        await CallerContext.Leave();
+        return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, cancellationToken));
+    }
+
+    /// <summary>Waits until every instance has processed the configuration as it is now, or a later state of it.</summary>
+    /// <remarks>
+    /// The instances are those that reported at <see cref="BeginAsync"/> or report now. An instance is <see cref="RolloutState.Unknown"/> if
+    /// it stops, loses its session or does not confirm in time.
+    /// </remarks>
+    /// <param name="timeout">How long to wait, or <see cref="Timeout.InfiniteTimeSpan"/>. The reports are read at least once.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>The instances, sorted by application and host. The list is empty if no instance reports, which confirms nothing.</returns>
+    /// <exception cref="AccessDeniedException">The client has no permission to list the reports.</exception>
+    /// <exception cref="InvalidDataException">The configuration has more znodes than a source reads.</exception>
+    /// <exception cref="TimeoutException">The configuration changes faster than it can be read.</exception>
+    public async Task<IReadOnlyList<ConfigurationInstance>> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        using CancellationTokenSource deadline = new(timeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        var target = new RolloutTarget(_client, _root);
+        Entry[] current = await ListAsync(_client, _root, cancellationToken);
+        Entry[] expected = [.. _before.UnionBy(current, static entry => entry.Path)];
+        List<Result> results = await CompareAsync(expected, current, target, cancellationToken);
+        while (results.Exists(static result => result.IsPending) && !deadline.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(PollInterval, _time, either.Token);
+                current = await ReadAsync(_client, expected.Select(static entry => entry.Path), either.Token);
+                results = await CompareAsync(expected, current, target, either.Token);
+            }
+            catch (Exception e) when (e is OperationCanceledException or ConnectionUnavailableException or SessionLostException)
+            {
+                // After the timeout, the last results are returned. An outage of this client may end before then.
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
+
+        return [.. results.Select(static result => result.Instance)
+            .OrderBy(static instance => instance.Application, StringComparer.Ordinal)
+            .ThenBy(static instance => instance.Host, StringComparer.Ordinal)
+            .ThenBy(static instance => instance.ProcessId)];
+    }
+
+    private static async Task<List<Result>> CompareAsync(Entry[] expected, Entry[] current, RolloutTarget target, CancellationToken cancellationToken)
+    {
+        Dictionary<ZnodePath, Entry> byPath = current.ToDictionary(static entry => entry.Path);
+        List<Result> results = [];
+        foreach (Entry first in expected)
+        {
+            if (byPath.GetValueOrDefault(first.Path) is not { } entry || entry.Stat.EphemeralOwner != first.Stat.EphemeralOwner)
+            {
+                results.Add(new(first.Describe(RolloutState.Unknown, "The instance stopped or lost its session."), IsPending: false));
+            }
+            else if (entry.Report is not { } report)
+            {
+                results.Add(new(entry.Describe(RolloutState.Unknown, "The report cannot be read. Check its ACL and data."), IsPending: false));
+            }
+            else
+            {
+                (RolloutState state, string? reason, bool isPending) = await target.CompareAsync(report, entry.Stat.Mzxid, cancellationToken);
+                results.Add(new(entry.Describe(state, reason), isPending));
+            }
+        }
+
+        return results;
+    }
+
+    private static async Task<Entry[]> ListAsync(ICoordinationClient client, ZnodePath root, CancellationToken cancellationToken)
+    {
+        // A follower that lags would omit an instance that has just started.
+        await client.SyncAsync(root, cancellationToken);
+        List<ZnodePath> paths = [];
+        foreach (ZnodePath directory in RolloutPaths.AllOf(RolloutPaths.Status, root))
+        {
+            try
+            {
+                paths.AddRange((await client.GetChildrenAsync(directory, cancellationToken)).Names.Select(directory.Child));
+            }
+            catch (ZnodeNotFoundException)
+            {
+                // No instance with this chroot reports.
+            }
+        }
+
+        return await ReadAsync(client, paths, cancellationToken);
+    }
+
+    private static async Task<Entry[]> ReadAsync(ICoordinationClient client, IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
+    {
+        List<Entry?> entries = [];
+        foreach (ZnodePath[] group in paths.Chunk(MaxInFlight))
+            entries.AddRange(await Task.WhenAll(group.Select(path => TryReadAsync(client, path, cancellationToken))));
+        return [.. entries.OfType<Entry>()];
+    }
+
+    private static async Task<Entry?> TryReadAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.TryGetAsync(path, cancellationToken) is { } znode
+                ? new(path, znode.Stat, InstanceReport.TryParse(znode.Data.Span))
+                : null;
+        }
+        catch (AccessDeniedException)
+        {
+            return new(path, Stat: default, Report: null);
+        }
+    }
+
+    private sealed record Result(ConfigurationInstance Instance, bool IsPending);
+
+    private sealed record Entry(ZnodePath Path, ZnodeStat Stat, InstanceReport? Report)
+    {
+        public ConfigurationInstance Describe(RolloutState state, string? reason) => new()
+        {
+            Id = Path.Name,
+            Application = InstanceReport.Clean(Report?.Application ?? ""),
+            Host = InstanceReport.Clean(Report?.Host ?? ""),
+            ProcessId = Report?.ProcessId ?? 0,
+            Zxid = Report?.Zxids.Values.Max() ?? 0,
+            State = state,
+            Reason = reason,
+        };
+    }
+}

@@ -1,0 +1,50 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The data of an instance's ephemeral znode.</summary>
+/// <param name="Application">The application's name.</param>
+/// <param name="Host">The machine's name.</param>
+/// <param name="ProcessId">The process id.</param>
+/// <param name="Zxids">
+/// For each subtree that the source reads, by its path relative to the root: the <see cref="ZxidOf"/> of its newest znode, or 0 if the
+/// subtree does not exist.
+/// </param>
+/// <param name="Rejection">Why that state is not in effect, or null. It never contains a value.</param>
+/// <param name="ReadFailed">Whether the rejection concerns a later state, which the source could not read.</param>
+internal sealed record InstanceReport(
+    string Application, string Host, int ProcessId, IReadOnlyDictionary<string, long> Zxids, string? Rejection = null, bool ReadFailed = false)
+{
+    private const int MaxTextLength = 500;
+
+    /// <summary>The last transaction that changed a znode's data or its list of children.</summary>
+    public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
+
+    /// <summary>Shortens text and removes control characters, so that it is safe to store and to print.</summary>
+    public static string Clean(string text) =>
+        string.Concat(text.EnumerateRunes().Take(MaxTextLength).Select(static rune => System.Text.Rune.IsControl(rune) ? " " : rune.ToString()));
+
+    /// <returns>Null if the data is not a report.</returns>
+    public static InstanceReport? TryParse(ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            InstanceReport? report = JsonSerializer.Deserialize(data, InstanceReportJson.Default.InstanceReport);
+            return report is { Zxids.Count: > 0 } && report.Zxids.Keys.All(static path => ZnodePath.Violation(path) is null) ? report : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, InstanceReportJson.Default.InstanceReport);
+}
+
+[JsonSerializable(typeof(InstanceReport))]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+internal sealed partial class InstanceReportJson : JsonSerializerContext;

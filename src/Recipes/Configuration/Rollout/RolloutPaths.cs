@@ -1,0 +1,43 @@
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Locates the znodes that describe a configuration root. They are at the top of the client's tree, outside every root but <c>/</c>.</summary>
+internal static class RolloutPaths
+{
+    /// <summary>Holds the reports. Like the next name, it starts with the key delimiter, so it would not be useful as a key.</summary>
+    public const string Status = ":config-status";
+
+    /// <summary>Holds the history. It is separate from the reports because it needs another ACL.</summary>
+    public const string History = ":config-history";
+
+    /// <summary>Returns the directory that this client uses for a root, such as <c>/:config-status/%2Fconfig</c>.</summary>
+    /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
+    /// <param name="root">The configuration root.</param>
+    public static ZnodePath Of(string area, ZnodePath root) => Under(ZnodePath.Root, area, root);
+
+    /// <summary>Lists the directories of all clients whose chroot is the root or one of its ancestors. This client's own is last.</summary>
+    /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
+    /// <param name="root">The configuration root.</param>
+    public static IEnumerable<ZnodePath> AllOf(string area, ZnodePath root)
+    {
+        for (ZnodePath chroot = root; !chroot.IsRoot; chroot = chroot.Parent)
+            yield return Under(chroot, area, root);
+        yield return Of(area, root);
+    }
+
+    /// <summary>Whether a znode is one of the two areas or is under one. Such znodes are never configuration.</summary>
+    public static bool IsReserved(ZnodePath path) =>
+        path.Value.Contains("/:config-", StringComparison.Ordinal) && path.Value.Split('/').Any(static name => name is Status or History);
+
+    /// <summary>Returns the znode to read after a change, or null for none. Creating or deleting an area changes its parent's stat.</summary>
+    public static ZnodePath? AffectedBy(ZnodePath changed) =>
+        !IsReserved(changed) ? changed : IsReserved(changed.Parent) ? default(ZnodePath?) : changed.Parent;
+
+    /// <summary>Returns a path as a client with the given chroot sees it.</summary>
+    public static ZnodePath Relative(ZnodePath path, ZnodePath chroot) =>
+        chroot.IsRoot ? path : path == chroot ? ZnodePath.Root : new(path.Value[chroot.Value.Length..]);
+
+    private static ZnodePath Under(ZnodePath chroot, string area, ZnodePath root) =>
+        chroot / area / Uri.EscapeDataString(Relative(root, chroot).Value);
+}

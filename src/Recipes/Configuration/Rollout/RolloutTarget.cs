@@ -1,0 +1,52 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The state that instances must reach. Each subtree is read once, when the first report names it.</summary>
+/// <param name="client">The client.</param>
+/// <param name="root">The configuration root.</param>
+internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root)
+{
+    /// <summary>The zxid of each subtree, or null if this client cannot read it.</summary>
+    private readonly Dictionary<string, long?> _zxids = new(StringComparer.Ordinal);
+
+    /// <summary>Compares a report with the target.</summary>
+    /// <param name="report">The report.</param>
+    /// <param name="writtenAt">The zxid that last wrote the report.</param>
+    /// <param name="cancellationToken">Cancels the read of a subtree.</param>
+    /// <returns>The state, its reason, and whether waiting can change an unknown state.</returns>
+    public async Task<(RolloutState State, string? Reason, bool IsPending)> CompareAsync(
+        InstanceReport report, long writtenAt, CancellationToken cancellationToken)
+    {
+        bool isProcessed = true;
+        foreach ((string subtree, long processed) in report.Zxids)
+        {
+            if (!_zxids.TryGetValue(subtree, out long? target))
+                _zxids[subtree] = target = await ReadAsync(subtree == "/" ? root : root / subtree, cancellationToken);
+            if (target is null)
+                return (RolloutState.Unknown, "This client has no permission to read the instance's configuration.", false);
+
+            // A source that cannot read a state does not know its zxid. Its rejection counts if it is newer than that state.
+            isProcessed &= report.ReadFailed ? writtenAt > target : target == 0 ? processed == 0 : processed >= target;
+        }
+
+        string? rejection = report.Rejection is { } text ? InstanceReport.Clean(text) : null;
+        if (isProcessed)
+            return (rejection is null ? RolloutState.Applied : RolloutState.Rejected, rejection, false);
+        return (RolloutState.Unknown, "The instance has not confirmed the latest change." + (report.ReadFailed ? $" {rejection}" : ""), true);
+    }
+
+    private async Task<long?> ReadAsync(ZnodePath subtree, CancellationToken cancellationToken)
+    {
+        try
+        {
+            SubtreeSnapshot snapshot = await SubtreeSnapshot.ReadAsync(client, [subtree], cancellationToken);
+            return snapshot.Znodes.Select(InstanceReport.ZxidOf).DefaultIfEmpty().Max();
+        }
+        catch (AccessDeniedException)
+        {
+            return null;
+        }
+    }
+}
