@@ -81,7 +81,7 @@ public sealed class AccessTests
     {
         await using Site site = await Site.StartAsync();
 
-        foreach (string action in (string[])["check", "save", "delete"])
+        foreach (string action in (string[])["check", "save", "delete", "rollback", "purge"])
             Assert.Equal((HttpStatusCode.Forbidden, "The dashboard is read-only."), await site.PostAsync(action, NewZnode));
         Assert.False((bool)(await site.ReplyAsync("znode", static _ => true))["canWrite"]!);
         Assert.Null(await site.Client.ExistsAsync("/new"));

@@ -90,6 +90,8 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunAsync(
             "config get --root /config", "config import settings.json --root /config", "config set Shop:Vat 7 --root /config",
             "config rm Shop:City --root /config");
+        await RunAsync("config history", "config rollback 1", "config history --purge --yes");
+        await RunAsync(ExitCodes.CheckFailed, "config status");
         await RunUntilAsync("config watch --root /config", "}\n");
         await RunUntilAsync("watch /in-log/multi --initial", "}\n");
         await RunUntilAsync("ui --port 0", "}\n");

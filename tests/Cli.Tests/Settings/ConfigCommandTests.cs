@@ -93,12 +93,36 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         CommandResult diff = (await _tool.WithInput(Next).RunAsync("config", "diff", "-")).Expect(ExitCodes.CheckFailed);
         Assert.Equal(["- Hosts:0=a", "+ Hosts:0=c", "- Hosts:1=b", "+ New:Password=hunter2", "- Old:Deep:Key=1"], diff.Lines);
 
-        (await ImportAsync(Next)).Expect(ExitCodes.Success, "Kept 2 keys");
+        (await ImportAsync(Next)).Expect(ExitCodes.Success, "Kept 1 key ");
         Assert.Equal(
             (await _tool.Client.ExistsAsync("/config/Hosts/0"))!.Value.Mzxid, (await _tool.Client.ExistsAsync("/config/New/Password"))!.Value.Czxid);
 
         await ImportAsync(Next, "--prune", "--yes");
         Assert.Equal(["Hosts:0=c", "New:Password=hunter2", "Same=1"], (await ConfigAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("json")]
+    [InlineData("spring")]
+    public async Task Array_in_an_imported_file_replaces_the_stored_one(string layout)
+    {
+        await ImportAsync("""{"A": ["a", "b", "c"], "B": {"C": [{"x": 1, "y": [1, 2]}], "D": 1}, "E": [1], "F": [1]}""", "--layout", layout);
+
+        await ImportAsync("""{"a": ["a", "c"], "B:C": [{"y": [3]}], "E": []}""", "--layout", layout);
+
+        Assert.Equal(
+            ["A:0=a", "A:1=c", "B:C:0:y:0=3", "B:D=1", "E", "F:0=1"],
+            (await ConfigAsync("get", "--layout", layout)).Lines.Select(static line => line.TrimEnd('=')));
+    }
+
+    [Fact]
+    public async Task Key_with_too_many_levels_is_refused()
+    {
+        string key = string.Join(':', Enumerable.Repeat("a", 50_000));
+
+        (await _tool.WithInput($$"""{"{{key}}": 1}""").RunAsync("config", "import", "-")).Expect(ExitCodes.Usage, "100 levels");
+        (await _tool.RunAsync("config", "set", key, "1")).Expect(ExitCodes.Usage, "100 levels");
     }
 
     [Fact]
@@ -121,7 +145,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         await ConfigAsync("set", "Prices:Vat", "19");
 
         (await ConfigAsync("set", key, "21")).Expect(ExitCodes.Success, "'Prices:Vat' is unchanged");
-        Assert.Empty((await ConfigAsync("set", "Prices:Vat", "7")).Error);
+        Assert.DoesNotContain("warning", (await ConfigAsync("set", "Prices:Vat", "7")).Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,0 +1,127 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Tests.Settings;
+
+public sealed class ConfigHistoryTests : IAsyncLifetime
+{
+    private TestTool _tool = null!;
+
+    public async ValueTask InitializeAsync() => _tool = await TestTool.StartAsync();
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("json")]
+    [InlineData("spring")]
+    public Task Rollback_reproduces_each_revision_although_replies_are_lost(string layout) =>
+        new RandomEdits(_tool, layout, seed: 1).RunAsync(_tool.Server.ConnectionString, edits: 8);
+
+    [Fact]
+    public async Task History_shows_who_changed_which_keys_and_only_diff_shows_values()
+    {
+        await ConfigAsync("set", "Db:Password", "hunter2");
+        await ConfigAsync("set", "Db:Password", "hunter3", "-m", "Rotate\u001b[2J");
+
+        CommandResult history = await ConfigAsync("history");
+        CommandResult diff = (await RunAsync("diff", "1")).Expect(ExitCodes.CheckFailed);
+
+        Assert.Matches($"^2 .*Z +{Environment.UserName}@.* Db:Password +Rotate", history.Lines[1]);
+        Assert.DoesNotMatch("hunter|\u001b", history.Output);
+        Assert.Equal(["- Db:Password=hunter3", "+ Db:Password=hunter2"], diff.Lines);
+        (await RunAsync("rollback", "3")).Expect(ExitCodes.NotFound, "revisions 0 to 2");
+    }
+
+    [Fact]
+    public async Task Rollback_across_a_write_by_another_client_needs_force()
+    {
+        await ConfigAsync("set", "A", "1");
+        await _tool.Client.CreateOrSetAsync("/config/B", "foreign");
+        (await RunAsync("rollback", "1", "--force")).Expect(ExitCodes.Conflict, "cannot undo them");
+        (await ConfigAsync("set", "A", "2")).Expect(ExitCodes.Success, "revision 3");
+        await ConfigAsync("set", "A", "3");
+
+        await ConfigAsync("rollback", "3");
+        (await RunAsync("rollback", "1")).Expect(ExitCodes.Conflict, "--force");
+        Assert.Equal(["A=2", "B=foreign"], (await ConfigAsync("get")).Lines);
+        (await ConfigAsync("rollback", "1", "--force")).Expect(ExitCodes.Success, "can differ");
+
+        Assert.Equal(["A=1", "B=foreign"], (await ConfigAsync("get")).Lines);
+        await _tool.Client.DeleteAsync("/config/B");
+        Assert.Equal(
+            ["gap", "change", "change", "change", "change", "gap", "change", "start"],
+            (await ConfigAsync("history", "--json")).Json.EnumerateArray().Select(static revision => revision.GetProperty("kind").GetString()));
+    }
+
+    [Fact]
+    public async Task Old_value_and_restored_key_keep_the_ACL_of_the_key()
+    {
+        Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
+        await ConfigAsync("set", "Db:Host", "db");
+        await _tool.Client.CreateAsync("/config/Db/Password", "hunter2"u8.ToArray(), new() { Acl = acl });
+
+        await ConfigAsync("rm", "Db", "--yes");
+        await ConfigAsync("rollback", "2");
+
+        Assert.Equal(["Db:Host=db", "Db:Password=hunter2"], (await ConfigAsync("get")).Lines);
+        Assert.Equal(acl, (await _tool.Client.GetAclAsync("/config/Db/Password")).Entries);
+        Assert.Equal(acl, (await _tool.Client.GetAclAsync(Assert.Single(await FindAsync("/:config-history", "hunter2"u8.ToArray())))).Entries);
+
+        (await RunAsync("history", "--purge")).Expect(ExitCodes.Declined);
+        await ConfigAsync("history", "--purge", "--yes");
+        Assert.Empty(await FindAsync("/:config-history", "hunter2"u8.ToArray()));
+        (await RunAsync("rollback", "2")).Expect(ExitCodes.NotFound, "history is empty");
+        (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "revision 5");
+    }
+
+    [Fact]
+    public async Task Change_proceeds_with_a_warning_if_its_record_is_too_large_or_not_permitted()
+    {
+        var random = new Random(1);
+        string[] limit = ["--max-request-size", "4096"];
+        await ConfigAsync(["set", "A", random.GetHexString(3000), .. limit]);
+
+        (await ConfigAsync(["set", "A", random.GetHexString(3000), .. limit])).Expect(ExitCodes.Success, "too large");
+        await _tool.Client.SetAclAsync("/:config-history/%2Fconfig", Acl.ReadOnly);
+        (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "no permission");
+
+        Assert.Equal("1", (await ConfigAsync("get", "A")).Output);
+        Assert.Contains("gap", (await ConfigAsync("history")).Lines[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Client_outside_the_chroot_shares_the_history()
+    {
+        string[] inside = ["--server", $"{_tool.Server.ConnectionString}/shop"];
+        await ConfigAsync(["set", "A", "1", .. inside]);
+        await ConfigAsync("set", "A", "2", "--root", "/shop/config");
+
+        await ConfigAsync(["rollback", "1", .. inside]);
+
+        Assert.Equal("1", (await ConfigAsync("get", "A", "--root", "/shop/config")).Output);
+    }
+
+    [Fact]
+    public async Task Without_instances_a_change_says_so_and_a_wait_fails()
+    {
+        (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "No running instance reports for /config");
+        (await RunAsync("set", "A", "2", "--wait", "10s")).Expect(ExitCodes.Timeout, "no instance has confirmed");
+        (await RunAsync("status")).Expect(ExitCodes.CheckFailed, "No running instance");
+        (await RunAsync("set", "A", "3", "--rollback-if-rejected")).Expect(ExitCodes.Usage, "needs --wait");
+
+        Assert.Equal("2", (await ConfigAsync("get", "A")).Output);
+    }
+
+    private async Task<List<ZnodePath>> FindAsync(ZnodePath path, byte[] value)
+    {
+        List<ZnodePath> found = ZnodeData.Gunzip((await _tool.Client.TryGetAsync(path))!.Data).Span.IndexOf(value) >= 0 ? [path] : [];
+        foreach (string name in (await _tool.Client.GetChildrenAsync(path)).Names)
+            found.AddRange(await FindAsync(path / name, value));
+        return found;
+    }
+
+    private Task<CommandResult> RunAsync(params string[] arguments) => _tool.RunAsync(["config", .. arguments]);
+
+    private Task<CommandResult> ConfigAsync(params string[] arguments) => _tool.SucceedAsync(["config", .. arguments]);
+}
