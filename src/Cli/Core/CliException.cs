@@ -20,6 +20,7 @@ internal sealed class CliException(int exitCode, string message, Exception? inne
         CoordinationException failed => CodeOf(failed.Code),
         TimeoutException or OperationCanceledException { InnerException: TimeoutException } => ExitCodes.Timeout,
         HttpRequestException => ExitCodes.CannotConnect,
+        InvalidDataException => ExitCodes.DataRefused,
         _ when ExitCode.Of(exception) is not ExitCode.Unexpected and var code => code,
         FileNotFoundException or DirectoryNotFoundException => ExitCodes.Usage,
         IOException or UnauthorizedAccessException => ExitCodes.DiskFailed,

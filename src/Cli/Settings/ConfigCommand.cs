@@ -2,7 +2,6 @@ using System.CommandLine;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
-using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Settings;
 
@@ -62,8 +61,16 @@ internal abstract class ConfigCommand : CliCommand
             throw CliException.Usage("--application and --profile apply only to --layout spring.");
 
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
-        source.Layout = layout ?? await DetectLayoutAsync(client, root, cancellationToken);
-        return new(call, client, source);
+        try
+        {
+            source.Layout = layout ?? await ConfigurationLocator.DetectLayoutAsync(client, root, cancellationToken);
+            return new(call, client, source);
+        }
+        catch (InvalidOperationException e) when (e is not ObjectDisposedException)
+        {
+            // The root is reserved for reports or history.
+            throw CliException.Usage(e.Message, e);
+        }
     }
 
     private static ConfigurationLayout? ParseLayout(string? text) => text?.Trim().ToUpperInvariant() switch
@@ -74,15 +81,4 @@ internal abstract class ConfigCommand : CliCommand
         "SPRING" or "SPRINGCLOUD" => ConfigurationLayout.SpringCloud,
         _ => throw CliException.Usage($"--layout must be keys, json or spring, but is '{text}'."),
     };
-
-    /// <summary>A damaged document still counts as one, so that the commands report the damage and can repair it.</summary>
-    private static async Task<ConfigurationLayout> DetectLayoutAsync(CoordinationClient client, ZnodePath root, CancellationToken cancellationToken)
-    {
-        await client.SyncAsync(root, cancellationToken);
-        var asDocument = new CoordinationConfigurationSource { Root = root.Value, Layout = ConfigurationLayout.JsonDocument };
-        return await client.TryGetAsync(root, cancellationToken) is { Stat.NumChildren: 0, Data.IsEmpty: false } znode
-            && (znode.Data.Span.Contains((byte)'{') || ConfigurationSnapshot.From(asDocument, [znode]).Error is null)
-                ? ConfigurationLayout.JsonDocument
-                : ConfigurationLayout.KeyPerZnode;
-    }
 }

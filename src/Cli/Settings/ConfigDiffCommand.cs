@@ -1,26 +1,48 @@
 using System.CommandLine;
+using System.Globalization;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Compares the configuration with a JSON file.</summary>
+/// <summary>Compares the configuration with a JSON file or with a revision.</summary>
 internal sealed class ConfigDiffCommand : ConfigCommand
 {
-    private readonly Argument<string> _file = new("file") { Description = "A file such as appsettings.json, or - for standard input." };
+    private readonly Argument<string> _file = new("file")
+    {
+        Description = "A file such as appsettings.json, - for standard input, or a number from 'config history'.",
+        HelpName = "file|revision",
+    };
 
     public ConfigDiffCommand()
-        : base("diff", "Compare the stored keys with a JSON file.", "coordination config diff appsettings.json --root /config/orders") =>
-        Add(_file);
+        : base(
+            "diff",
+            "Compare the stored keys with a JSON file or with a revision.",
+            "coordination config diff appsettings.json --root /config/orders",
+            "coordination config diff 41") => Add(_file);
 
     public override string Remarks =>
-        $"Lines with - show stored values, and lines with + show the file's. The exit code is {ExitCodes.CheckFailed} if they differ.";
+        $"Lines with - show stored values, and lines with + show those of the file or revision. The exit code is {ExitCodes.CheckFailed} if they differ.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        SettingFile file = await SettingFile.ReadAsync(call, call.Get(_file), cancellationToken);
-        SettingStore store = await OpenAsync(call, cancellationToken);
-        SettingLayer layer = await store.ReadLayerAsync(cancellationToken);
-        List<KeyChange> changes = KeyChange.Between(SettingStore.RequireValid(layer.Keys).Values, file.Values);
-        call.Output.Result(changes, changes.SelectMany(static change => change.ToDiff()));
-        return changes.Count == 0 ? ExitCodes.Success : ExitCodes.CheckFailed;
+        string name = call.Get(_file);
+        IReadOnlyList<ConfigurationKeyChange> changes;
+        bool crossesGap = false;
+        if (long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) && !File.Exists(call.ResolveFile(name)))
+        {
+            ConfigurationPlan plan = await (await OpenAsync(call, cancellationToken)).Writer.PlanRollbackAsync(revision, force: true, cancellationToken);
+            (changes, crossesGap) = (plan.Changes, plan.CrossesGap);
+            if (crossesGap)
+                call.Output.Warning($"Some writes after revision {revision} are not in the history. This shows only what 'rollback --force' changes.");
+        }
+        else
+        {
+            SettingFile file = await SettingFile.ReadAsync(call, name, cancellationToken);
+            StoredConfiguration stored = await (await OpenAsync(call, cancellationToken)).ReadStoredAsync(cancellationToken);
+            changes = ConfigurationKeyChange.Between(SettingStore.RequireValid(stored.Snapshot).Values, file.Values);
+        }
+
+        call.Output.Result(changes, changes.SelectMany(SettingKeys.ToDiff));
+        return changes.Count == 0 && !crossesGap ? ExitCodes.Success : ExitCodes.CheckFailed;
     }
 }

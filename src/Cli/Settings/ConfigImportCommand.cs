@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Coordination.Cli.Znodes;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
 /// <summary>Applies a JSON file to the configuration.</summary>
-internal sealed class ConfigImportCommand : ConfigCommand
+internal sealed class ConfigImportCommand : ConfigWriteCommand
 {
     private readonly Argument<string> _file = new("file") { Description = "A file such as appsettings.json, or - for standard input." };
     private readonly Option<bool> _prune = new("--prune")
@@ -36,29 +37,29 @@ internal sealed class ConfigImportCommand : ConfigCommand
     {
         SettingFile file = await SettingFile.ReadAsync(call, call.Get(_file), cancellationToken);
         SettingStore store = await OpenAsync(call, cancellationToken);
-        SettingLayer layer = await store.ReadLayerAsync(cancellationToken);
-        SettingPlan plan = layer.Import(file, call.Get(_prune));
+        StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
+        if (!call.Get(_prune))
+            SettingStore.RequireValid(stored.Snapshot);
+        ConfigurationPlan plan = stored.PlanImport(file.Text, call.Get(_prune));
 
         // A forgotten --root makes the keys of every other application count as missing from the file.
         string[] removed =
-            [.. plan.Changes.Where(static change => change.Change == KeyChangeKind.Removed).Select(static change => change.Key)];
+            [.. plan.Changes.Where(static change => change.Change == ConfigurationChangeKind.Removed).Select(static change => change.Key)];
         if (call.Get(_prune) && !call.Get(_dryRun) && removed.Length > 0)
         {
             await call.ConfirmAsync(
-                $"Remove {Formats.Count(removed.Length, "key")} under {layer.Root} ({ZnodeOptions.Some(removed)})?", cancellationToken);
+                $"Remove {Formats.Count(removed.Length, "key")} under {stored.Root} ({ZnodeOptions.Some(removed)})?", cancellationToken);
         }
 
-        await store.ApplyAsync(plan, call.Get(_dryRun), cancellationToken);
+        int kept = stored.Snapshot.Values.Keys.Count(key => !file.Values.ContainsKey(key)) - removed.Length;
+        if (kept > 0 && !call.Json)
+            call.Output.Note($"Kept {Formats.Count(kept, "key")} that the file does not have. To remove such keys, pass --prune.");
+        if (!call.Get(_dryRun))
+            return await CommitAsync(call, store, plan, cancellationToken);
 
-        KeyChange.Report(call.Output, plan.Changes);
-        if (call.Json)
-            return ExitCodes.Success;
-
-        string changed = $"{Formats.Count(plan.Changes.Count, "key")} under {layer.Root}";
-        int kept = layer.Keys.Values.Keys.Count(key => !file.Values.ContainsKey(key)) - removed.Length;
-        call.Output.Note(
-            (call.Get(_dryRun) ? $"Would change {changed}." : $"Changed {changed}.")
-            + (kept > 0 ? $" Kept {Formats.Count(kept, "key")} that the file does not have. To remove such keys, pass --prune." : ""));
+        await store.CheckSizeAsync(plan, cancellationToken);
+        SettingKeys.Report(call.Output, plan.Changes);
+        call.Output.Note($"Would change {Formats.Count(plan.Changes.Count, "key")} under {stored.Root}.");
         return ExitCodes.Success;
     }
 }

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
 /// <summary>Removes a configuration key or section.</summary>
-internal sealed class ConfigRemoveCommand : ConfigCommand
+internal sealed class ConfigRemoveCommand : ConfigWriteCommand
 {
     private readonly Argument<string> _key = new("key") { Description = "The key or section." };
 
@@ -18,14 +19,14 @@ internal sealed class ConfigRemoveCommand : ConfigCommand
     {
         string key = call.Get(_key);
         SettingStore store = await OpenAsync(call, cancellationToken);
-        SettingPlan plan = (await store.ReadLayerAsync(cancellationToken)).Remove(key);
+        StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
+        SettingStore.RequireValid(stored.Snapshot);
+        ConfigurationPlan plan = stored.PlanRemove(key);
         if (plan.Changes.Count == 0)
-            throw new CliException(ExitCodes.NotFound, $"The key '{key}' is not set under {plan.Layer.Root}.");
+            throw new CliException(ExitCodes.NotFound, $"The key '{key}' is not set under {stored.Root}.");
 
-        if (plan.Changes.Exists(change => change.Key.Length > key.Length))
+        if (plan.Changes.Any(change => change.Key.Length > key.Length))
             await call.ConfirmAsync($"Remove the section '{key}' with {Formats.Count(plan.Changes.Count, "key")}?", cancellationToken);
-        await store.ApplyAsync(plan, isDryRun: false, cancellationToken);
-        KeyChange.Report(call.Output, plan.Changes);
-        return ExitCodes.Success;
+        return await CommitAsync(call, store, plan, cancellationToken);
     }
 }

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
 /// <summary>Sets one configuration key.</summary>
-internal sealed class ConfigSetCommand : ConfigCommand
+internal sealed class ConfigSetCommand : ConfigWriteCommand
 {
     private const int MaxValueBytes = 8 * 1024 * 1024;
 
@@ -21,6 +22,7 @@ internal sealed class ConfigSetCommand : ConfigCommand
             "set",
             "Set the value of a key.",
             "coordination config set Prices:Vat 21 --root /config/orders",
+            "coordination config set Prices:Vat 21 --wait 10s --rollback-if-rejected",
             "coordination config set Mail:Password --file password.txt")
     {
         Add(_key);
@@ -50,11 +52,29 @@ internal sealed class ConfigSetCommand : ConfigCommand
         SettingStore store = await OpenAsync(call, cancellationToken);
         if (key is ['/', ..])
             call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
-        SettingPlan plan = await store.UpdateAsync(layer => layer.Set(key, value), cancellationToken);
-        KeyChange.Report(call.Output, plan.Changes);
-        if (FindLookalike(plan.Layer.Keys.Values, key) is { } meant)
-            call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
-        return ExitCodes.Success;
+        return await WriteAsync(call, store, message => SetAsync(call, store, key, value, message, cancellationToken), cancellationToken);
+    }
+
+    private static async Task<ConfigurationCommit> SetAsync(
+        Invocation call, SettingStore store, string key, string? value, string? message, CancellationToken cancellationToken)
+    {
+        try
+        {
+            ConfigurationCommit commit = await store.Writer.SetAsync(key, value, message, cancellationToken);
+            if (FindLookalike(commit.Plan.Before.Snapshot.Values, key) is { } meant)
+                call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
+            return commit;
+        }
+        catch (ArgumentException e)
+        {
+            throw CliException.Usage(e.Message, e);
+        }
+        catch (InvalidDataException)
+        {
+            // This adds the tool's advice to the message.
+            SettingStore.RequireValid((await store.ReadStoredAsync(cancellationToken)).Snapshot);
+            throw;
+        }
     }
 
     /// <summary>Environment variables, paths and Java properties separate sections with characters that are ordinary in a key.</summary>

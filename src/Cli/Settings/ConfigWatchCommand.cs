@@ -3,6 +3,7 @@ using System.CommandLine;
 using System.Reactive.Linq;
 using System.Threading.Channels;
 using Coordination.Client;
+using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Settings;
@@ -72,7 +73,8 @@ internal sealed class ConfigWatchCommand : ConfigCommand
         string? section = call.Get(_key);
         Dictionary<string, string?> next = new(
             snapshot.Values.Where(pair => SettingKeys.IsAtOrUnder(pair.Key, section)), StringComparer.OrdinalIgnoreCase);
-        List<KeyChange> changes = KeyChange.Between(shown ?? ImmutableDictionary<string, string?>.Empty, next);
+        IReadOnlyList<ConfigurationKeyChange> changes =
+            ConfigurationKeyChange.Between(shown ?? ImmutableDictionary<string, string?>.Empty, next);
         if (changes.Count == 0 && shown is not null)
             return next;
 
@@ -80,7 +82,7 @@ internal sealed class ConfigWatchCommand : ConfigCommand
         if (call.Json)
             call.Output.JsonLine(new { Time = time, Changes = changes });
         else
-            call.Output.Lines(changes.Select(change => $"{time} {change.Sign()} {SettingKeys.Format(change.Key, change.NewValue)}"));
+            call.Output.Lines(changes.Select(change => $"{time} {SettingKeys.Format(change.ToString(), change.NewValue)}"));
         return next;
     }
 }

@@ -10,12 +10,15 @@ internal static class SettingCommands
     [
         new CommandGroup(
             "config",
-            "Read, change and import the configuration that applications load with AddConfiguration.",
+            "Read, change and roll back the configuration that applications load with AddConfiguration.",
             new ConfigGetCommand(),
             new ConfigSetCommand(),
             new ConfigRemoveCommand(),
             new ConfigImportCommand(),
             new ConfigDiffCommand(),
-            new ConfigWatchCommand()),
+            new ConfigWatchCommand(),
+            new ConfigStatusCommand(),
+            new ConfigHistoryCommand(),
+            new ConfigRollbackCommand()),
     ];
 }

@@ -3,13 +3,11 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace Coordination.Cli.Settings;
+namespace Coordination.Recipes;
 
 /// <summary>Changes keys in a JSON document. It keeps the comments, the formatting and the types of the other values.</summary>
 internal sealed class JsonEditor
 {
-    private static readonly JsonSerializerOptions Relaxed = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     private readonly Dictionary<string, JsonPart> _parts = new(StringComparer.OrdinalIgnoreCase);
     private readonly StringBuilder _text = new();
     private readonly JsonPart _root;
@@ -22,21 +20,22 @@ internal sealed class JsonEditor
     }
 
     /// <summary>Applies changes to a valid document. They must be sorted by key, so that new array elements arrive in order.</summary>
-    public static string Apply(string document, IEnumerable<KeyChange> changes)
+    public static string Apply(string document, IEnumerable<ConfigurationKeyChange> changes)
     {
         (string before, JsonPart root, string after) = new JsonPartReader(document).Read();
         var editor = new JsonEditor(root, document.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n");
-        foreach (KeyChange change in changes)
+        foreach (ConfigurationKeyChange change in changes)
         {
             JsonPart part = editor.Find(change.Key);
-            part.Literal = change.Change == KeyChangeKind.Removed ? null : LiteralOf(change.NewValue, part.Literal is ['"', ..]);
+            part.Literal = change.Change == ConfigurationChangeKind.Removed ? null : LiteralOf(change.NewValue, part.Literal is ['"', ..]);
         }
 
         editor.WriteMembers(root, indent: "");
         return $"{before}{editor._text}{after}";
     }
 
-    public static string Quote(string? text) => JsonSerializer.Serialize(text, Relaxed);
+    public static string Quote(string? text) =>
+        text is null ? "null" : $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
     /// <summary>The provider reads a number as it is written, but reads <c>true</c> as <c>True</c>.</summary>
     private static string LiteralOf(string? value, bool wasString) => value switch
@@ -50,7 +49,7 @@ internal sealed class JsonEditor
     /// <summary>A part that is both a key and a section has no JSON form, so its members move up with names such as <c>a:b</c>.</summary>
     private static IEnumerable<(string Name, JsonPart Part)> MembersOf(JsonPart section, string prefix) => section.Members
         .Where(static member => member.HasKeys)
-        .SelectMany(member => (member.Literal is null ? [] : MembersOf(member, prefix + member.Name + SettingKeys.Delimiter))
+        .SelectMany(member => (member.Literal is null ? [] : MembersOf(member, prefix + member.Name + KeySections.Delimiter))
             .Prepend((prefix + member.Name, member)));
 
     private void Index(JsonPart section, string prefix)
@@ -60,7 +59,7 @@ internal sealed class JsonEditor
             string key = prefix + member.Name;
             if (member.Literal is not null || !_parts.ContainsKey(key))
                 _parts[key] = member;
-            Index(member, key + SettingKeys.Delimiter);
+            Index(member, key + KeySections.Delimiter);
         }
     }
 
@@ -68,7 +67,7 @@ internal sealed class JsonEditor
     {
         if (!_parts.TryGetValue(key, out JsonPart? part))
         {
-            int last = key.LastIndexOf(SettingKeys.Delimiter);
+            int last = key.LastIndexOf(KeySections.Delimiter);
             _parts[key] = part = new(key[(last + 1)..]);
             (last < 0 ? _root : Find(key[..last])).Members.Add(part);
         }

@@ -2,12 +2,12 @@ using System.Text;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
 
-namespace Coordination.Cli.Settings;
+namespace Coordination.Recipes;
 
 /// <summary>Chooses the znodes for a set of keys in the layouts that have one znode per key. Existing keys stay in their znodes.</summary>
 internal sealed class KeyTreeLayout
 {
-    private readonly SettingLayer _layer;
+    private readonly StoredConfiguration _layer;
     private readonly ZnodePath _extraKeysPath;
     private readonly Dictionary<ZnodePath, ReadOnlyMemory<byte>> _desired = [];
     private readonly SortedDictionary<string, string?> _extraKeys = new(StringComparer.OrdinalIgnoreCase);
@@ -15,7 +15,7 @@ internal sealed class KeyTreeLayout
     /// <summary>Keys are case-insensitive and paths are not, so a new key follows the spelling of the sections that exist.</summary>
     private readonly Dictionary<string, ZnodePath> _spellings = new(StringComparer.OrdinalIgnoreCase);
 
-    private KeyTreeLayout(SettingLayer layer)
+    private KeyTreeLayout(StoredConfiguration layer)
     {
         _layer = layer;
         _extraKeysPath = layer.Root / ConfigurationSnapshot.ExtraKeysName;
@@ -24,7 +24,7 @@ internal sealed class KeyTreeLayout
     }
 
     /// <summary>Returns the data of every znode that must exist for exactly these keys, including the root.</summary>
-    public static Dictionary<ZnodePath, ReadOnlyMemory<byte>> Plan(SettingLayer layer, Dictionary<string, string?> target)
+    public static Dictionary<ZnodePath, ReadOnlyMemory<byte>> Plan(StoredConfiguration layer, Dictionary<string, string?> target)
     {
         var layout = new KeyTreeLayout(layer);
         List<(string Key, ZnodePath Path)> empty = [];
@@ -52,10 +52,10 @@ internal sealed class KeyTreeLayout
     /// <returns>The znode of the key, or null if it is among the extra keys.</returns>
     private ZnodePath? Place(string key, string? value)
     {
-        IReadOnlyList<ZnodePath> suppliers = _layer.Keys.GetPaths(key);
+        IReadOnlyList<ZnodePath> suppliers = _layer.Snapshot.GetPaths(key);
         ZnodePath[] own = [.. suppliers.Where(path => path != _extraKeysPath)];
         bool isInOwnZnode = own.Length > 0 && own[^1] == suppliers[^1];
-        bool isUnchanged = isInOwnZnode && _layer.Keys.Values[key] == value;
+        bool isUnchanged = isInOwnZnode && _layer.Snapshot.Values[key] == value;
 
         // The provider would remove a byte-order mark from the start of a znode.
         bool fits = isUnchanged || value is not (null or ['\ufeff', ..]);
@@ -74,7 +74,7 @@ internal sealed class KeyTreeLayout
 
     private ZnodePath? NewPath(string key)
     {
-        string[] names = key.Split(SettingKeys.Delimiter);
+        string[] names = key.Split(KeySections.Delimiter);
         if (Array.Exists(names, static name => name.Length == 0 || name.Contains('/') || ZnodePath.Violation("/" + name) is not null))
             return null;
 
@@ -86,7 +86,7 @@ internal sealed class KeyTreeLayout
             path = _spellings[path.Value];
         }
 
-        return string.Equals(_layer.Keys.GetKey(path), key, StringComparison.OrdinalIgnoreCase) ? path : (ZnodePath?)null;
+        return string.Equals(_layer.Snapshot.GetKey(path), key, StringComparison.OrdinalIgnoreCase) ? path : (ZnodePath?)null;
     }
 
     private HashSet<ZnodePath> AddParents()

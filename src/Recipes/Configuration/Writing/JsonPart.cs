@@ -1,4 +1,4 @@
-namespace Coordination.Cli.Settings;
+namespace Coordination.Recipes;
 
 /// <summary>A value in a JSON document, with the white space and comments around it.</summary>
 internal sealed class JsonPart(string name)

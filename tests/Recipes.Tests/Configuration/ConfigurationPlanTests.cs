@@ -1,12 +1,10 @@
 using System.Text;
-using Coordination.Cli.Settings;
 using Coordination.Client;
-using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 
-namespace Coordination.Cli.Tests.Settings;
+namespace Coordination.Recipes.Tests;
 
-public sealed class SettingPlanTests
+public sealed class ConfigurationPlanTests
 {
     [Theory]
     [InlineData("{\n  // VAT\n  \"a\": 1, // percent\n  \"b\": true\n}", "A", "2", "{\n  // VAT\n  \"a\": 2, // percent\n  \"b\": true\n}")]
@@ -18,9 +16,9 @@ public sealed class SettingPlanTests
     [InlineData("""{"a": {"b": 1}}""", "a", "x", """{"a": "x","a:b": 1}""")]
     public void Edit_of_a_document_keeps_everything_else(string before, string key, string value, string after)
     {
-        SettingLayer layer = LayerOf(ConfigurationLayout.JsonDocument, [new("/config", Encoding.UTF8.GetBytes(before), default)]);
+        StoredConfiguration layer = LayerOf(ConfigurationLayout.JsonDocument, [new("/config", Encoding.UTF8.GetBytes(before), default)]);
 
-        Assert.Equal(after, Encoding.UTF8.GetString(layer.Set(key, value).Desired!["/config"].Span));
+        Assert.Equal(after, Encoding.UTF8.GetString(layer.PlanSet(key, value).After.Znodes[0].Data.Span));
     }
 
     [Theory]
@@ -32,30 +30,28 @@ public sealed class SettingPlanTests
         string[] names = ["a", "A", "b", "0", "1", "2", "a.b", "/", "", "extra-keys"];
         string?[] values = [null, "", "1", "-0", "1.50", "True", "true", "\"//", "\ufeff"];
         var random = new Random(1);
-        SettingLayer layer = LayerOf(layout, []);
+        StoredConfiguration layer = LayerOf(layout, []);
         for (int step = 0; step < 400; step++)
         {
             string key = string.Join(':', random.GetItems(names, random.Next(1, 4)));
             string? value = values[random.Next(values.Length)];
             bool removes = random.Next(3) == 0;
-            IReadOnlyDictionary<string, string?> before = layer.Keys.Values;
+            IReadOnlyDictionary<string, string?> before = layer.Snapshot.Values;
 
-            if ((removes ? layer.Remove(key) : layer.Set(key, value)).Desired is { } desired)
-                layer = LayerOf(layout, [.. desired.Select(static pair => new Znode(pair.Key, pair.Value, default))]);
+            layer = LayerOf(layout, [.. (removes ? layer.PlanRemove(key) : layer.PlanSet(key, value)).After.Znodes]);
 
-            Assert.Empty(layer.Keys.Warnings);
-            Assert.Equal((!removes, removes ? null : value), (layer.Keys.Values.TryGetValue(key, out string? stored), stored));
-            Assert.All(KeyChange.Between(before, layer.Keys.Values), change => Assert.True(
-                removes ? SettingKeys.IsAtOrUnder(change.Key, key)
-                    : SettingKeys.IsAtOrUnder(key, change.Key) && (change.Key.Length == key.Length || string.IsNullOrEmpty(change.OldValue)),
+            Assert.Empty(layer.Snapshot.Warnings);
+            Assert.Equal((!removes, removes ? null : value), (layer.Snapshot.Values.TryGetValue(key, out string? stored), stored));
+            Assert.All(ConfigurationKeyChange.Between(before, layer.Snapshot.Values), change => Assert.True(
+                removes ? KeySections.IsAtOrUnder(change.Key, key)
+                    : KeySections.IsAtOrUnder(key, change.Key) && (change.Key.Length == key.Length || string.IsNullOrEmpty(change.OldValue)),
                 $"Step {step} on '{key}' also changed '{change.Key}'."));
         }
     }
 
-    private static SettingLayer LayerOf(ConfigurationLayout layout, Znode[] znodes)
+    private static StoredConfiguration LayerOf(ConfigurationLayout layout, Znode[] znodes)
     {
         var source = new CoordinationConfigurationSource { Layout = layout };
-        var keys = ConfigurationSnapshot.From(source, znodes);
-        return new(source, keys.Roots[^1], keys, znodes.ToDictionary(static znode => znode.Path));
+        return new(source, ConfigurationSnapshot.From(source, znodes), new HistoryHead("/history"));
     }
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 
-namespace Coordination.Cli.Settings;
+namespace Coordination.Recipes;
 
 /// <summary>Splits a document into parts. The configuration provider has already accepted the text, so it is not validated again.</summary>
 internal sealed class JsonPartReader(string text)
@@ -63,7 +63,8 @@ internal sealed class JsonPartReader(string text)
     {
         int start = _at;
         SkipString();
-        var member = new JsonPart(JsonSerializer.Deserialize<string>(text.AsSpan(start.._at))!) { Lead = lead };
+        using var name = JsonDocument.Parse(text.AsMemory(start.._at));
+        var member = new JsonPart(name.RootElement.GetString()!) { Lead = lead };
         ReadTrivia();
         _at++;
         ReadTrivia();

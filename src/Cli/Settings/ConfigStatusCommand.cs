@@ -1,0 +1,34 @@
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Lists the running instances of a configuration.</summary>
+internal sealed class ConfigStatusCommand() : ConfigCommand(
+    "status", "Show which running instances have applied the configuration.", "coordination config status --root /config/orders")
+{
+    public override string Remarks => $"The exit code is {ExitCodes.CheckFailed} unless instances report and all of them have applied it.";
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        SettingStore store = await OpenAsync(call, cancellationToken);
+        IReadOnlyList<ConfigurationInstance> instances = await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source.Root, cancellationToken);
+        if (call.Json)
+        {
+            call.Output.Json(instances.Select(static instance =>
+                new { instance.Application, instance.Host, instance.ProcessId, instance.State, Zxid = Formats.Hex(instance.Zxid), instance.Reason }));
+        }
+        else if (instances.Count > 0)
+        {
+            call.Output.Table(["APPLICATION", "HOST", "PROCESS", "STATE", "ZXID", "REASON"], instances.Select(static IReadOnlyList<string?> (instance) =>
+            [
+                instance.Application, instance.Host, $"{instance.ProcessId}", RolloutText.NameOf(instance.State), Formats.Hex(instance.Zxid),
+                instance.Reason,
+            ]));
+        }
+
+        call.Output.Note(instances.Count == 0 ? RolloutText.NoInstances(store.Source.Root) : RolloutText.Summarize(instances));
+        return instances.Count > 0 && instances.All(static instance => instance.State == RolloutState.Applied)
+            ? ExitCodes.Success
+            : ExitCodes.CheckFailed;
+    }
+}

@@ -1,0 +1,26 @@
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Settings;
+
+/// <summary>Describes what the running instances did with a configuration.</summary>
+internal static class RolloutText
+{
+    public static string NoInstances(string root) =>
+        $"No running instance reports for {root}. Check --root. Applications on version 0.1 do not report.";
+
+    public static string NameOf(RolloutState state) => state.ToString().ToLowerInvariant();
+
+    public static string Describe(ConfigurationInstance instance) =>
+        $"{NameOf(instance.State)}: {instance.Application} on {instance.Host}, process {instance.ProcessId}. {instance.Reason}";
+
+    /// <summary>Returns a sentence such as <c>0 applied, 3 rejected: Prices:Vat is not an Int32.</c></summary>
+    public static string Summarize(IReadOnlyList<ConfigurationInstance> instances)
+    {
+        int Count(RolloutState state) => instances.Count(instance => instance.State == state);
+
+        string unknown = Count(RolloutState.Unknown) is > 0 and var count ? $", {count} unknown" : "";
+        string? reason = instances.FirstOrDefault(static instance => instance.State == RolloutState.Rejected)?.Reason;
+        return $"{Count(RolloutState.Applied)} applied, {Count(RolloutState.Rejected)} rejected{unknown}"
+            + (reason is null ? "." : $": {reason.TrimEnd('.')}.");
+    }
+}

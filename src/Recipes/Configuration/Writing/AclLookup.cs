@@ -1,0 +1,63 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Finds the ACL that each znode of a plan has or will get.</summary>
+internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan plan)
+{
+    private const int MaxInFlight = 256;
+
+    private readonly Dictionary<ZnodePath, IReadOnlyList<Acl>?> _acls = [];
+    private readonly HashSet<ZnodePath> _created = [.. plan.Steps.Where(static step => step.Type == OpCode.Create).Select(static step => step.Path)];
+
+    /// <summary>Returns an ACL for a create. The server hides password hashes from a client without the admin permission.</summary>
+    /// <param name="acl">The ACL as it was read.</param>
+    /// <param name="path">The znode that needs it, for the message.</param>
+    public static IReadOnlyList<Acl>? RequireComplete(IReadOnlyList<Acl>? acl, ZnodePath path) =>
+        acl?.Any(static entry => entry is { Scheme: "digest", Id: [.., ':', 'x'] }) == true
+            ? throw new CoordinationException(ErrorCode.NoAuth, $"You need the admin permission to copy the digest ACL for {path}.", path)
+            : acl;
+
+    /// <summary>Reads the ACLs of existing znodes together.</summary>
+    public async Task LoadAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
+    {
+        foreach (ZnodePath[] group in paths.Chunk(MaxInFlight))
+        {
+            IReadOnlyList<Acl>?[] acls = await Task.WhenAll(group.Select(path => ReadAsync(path, cancellationToken)));
+            for (int i = 0; i < group.Length; i++)
+                _acls[group[i]] = acls[i];
+        }
+    }
+
+    /// <summary>A new key gets the ACL of its section, so that it is readable by the same applications and by no others.</summary>
+    /// <returns>Null for the client's default.</returns>
+    public async Task<IReadOnlyList<Acl>?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        // The parent of a Spring Cloud context is still part of the configuration.
+        if (!path.IsAtOrBelow(plan.Before.Source.Root))
+            return null;
+
+        if (!_acls.TryGetValue(path, out IReadOnlyList<Acl>? acl))
+        {
+            _acls[path] = acl = path.IsRoot || !_created.Contains(path)
+                ? await ReadAsync(path, cancellationToken)
+                : plan.Contents.GetValueOrDefault(path)?.Acl ?? await GetAsync(path.Parent, cancellationToken);
+        }
+
+        return acl;
+    }
+
+    private async Task<IReadOnlyList<Acl>?> ReadAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetAclAsync(path, cancellationToken)).Entries;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            // It is a missing parent, or it was just deleted and the transaction reports that.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,205 @@
+using System.Globalization;
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Reads and writes the revisions of one subtree. A revision holds what is needed to undo its change.</summary>
+internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath root)
+{
+    public const int Kept = 50;
+
+    private const int ListedKeys = 10;
+
+    /// <summary>Finds the directory. A client with a longer chroot may have created it.</summary>
+    public async Task<HistoryHead> ReadHeadAsync(CancellationToken cancellationToken)
+    {
+        foreach (ZnodePath path in RolloutPaths.AllOf(RolloutPaths.History, root))
+        {
+            try
+            {
+                if (await client.TryGetAsync(path, cancellationToken) is not { } znode)
+                    continue;
+
+                // An administrator can create the directory without data, to choose its ACL.
+                HistoryState? state = HistoryJson.TryRead(znode, HistoryJson.Default.HistoryState);
+                return new(path, znode.Stat, state, state is null && !znode.Data.IsEmpty ? Damaged(path) : null);
+            }
+            catch (AccessDeniedException e)
+            {
+                return new(path, Problem: e);
+            }
+        }
+
+        return new(RolloutPaths.Of(RolloutPaths.History, root));
+    }
+
+    /// <summary>Returns the operations that record a change.</summary>
+    /// <param name="current">The state that the change follows.</param>
+    /// <param name="commit">The change.</param>
+    /// <param name="author">Its author.</param>
+    /// <param name="message">The author's message.</param>
+    /// <param name="rootAcl">The ACL of the configuration root, or null for the client's default.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<PendingRevision> PrepareAsync(
+        StoredConfiguration current,
+        ConfigurationCommit commit,
+        string author,
+        string? message,
+        IReadOnlyList<Acl>? rootAcl,
+        CancellationToken cancellationToken)
+    {
+        // A client that may change the root may also add and remove revisions.
+        IReadOnlyList<Acl>? acl = AclLookup.RequireComplete(rootAcl, root)?.Select(static entry => entry.Permissions.HasFlag(Permissions.Write)
+            ? entry with { Permissions = entry.Permissions | Permissions.Create | Permissions.Delete }
+            : entry).ToList();
+        HistoryHead head = current.Head;
+        List<TransactionStep> steps = [];
+        if (head.Stat is null && await client.ExistsAsync(head.Path.Parent, cancellationToken) is null)
+            steps.Add(new(OpCode.Create, head.Path.Parent));
+
+        bool followsGap = head.HasGap(current);
+        long number = (head.State?.Revision ?? 0) + (followsGap ? 2 : 1);
+        int growth = commit.Plan.Steps.Sum(static step => step.Type switch { OpCode.Create => 1, OpCode.Delete => -1, _ => 0 });
+        byte[] state = JsonSerializer.SerializeToUtf8Bytes(
+            new HistoryState(number, current.Zxid, current.Znodes.Count + growth, current.Source.Layout), HistoryJson.Default.HistoryState);
+        steps.Add(new(head.Stat is null ? OpCode.Create : OpCode.SetData, head.Path, state, head.Stat?.Version ?? 0, acl));
+
+        string[] keys = [.. commit.Changes.Take(ListedKeys).Select(static change => InstanceReport.Clean(change.Key))];
+        var entry = new HistoryEntry(Guid.NewGuid(), followsGap, author, message, keys, commit.Changes.Count);
+        ZnodePath path = head.PathOf(number);
+        steps.Add(new(OpCode.Create, path, JsonSerializer.SerializeToUtf8Bytes(entry, HistoryJson.Default.HistoryEntry), Acl: acl));
+
+        // Each old value gets the ACL of the znode that held it.
+        foreach ((int index, var group) in commit.Replaced.GroupBy(pair => TextOf(pair.Value.Acl ?? rootAcl)).Index())
+        {
+            (ZnodePath first, ZnodeContent content) = group.First();
+            steps.Add(new(
+                OpCode.Create,
+                path / index.ToString(CultureInfo.InvariantCulture),
+                ZnodeContent.Serialize(root, group),
+                Acl: AclLookup.RequireComplete(content.Acl ?? rootAcl, first)));
+        }
+
+        return new(head, number, entry.Id, steps);
+    }
+
+    /// <summary>Whether the servers have committed a revision.</summary>
+    public async Task<bool> ContainsAsync(PendingRevision revision, CancellationToken cancellationToken)
+    {
+        await client.SyncAsync(root, cancellationToken);
+        Znode? znode = await client.TryGetAsync(revision.Head.PathOf(revision.Number), cancellationToken);
+        return HistoryJson.TryRead(znode, HistoryJson.Default.HistoryEntry)?.Id == revision.Id;
+    }
+
+    /// <summary>Lists the revisions, newest first. The list ends at the first revision that is missing.</summary>
+    public async Task<List<ConfigurationRevision>> ListAsync(StoredConfiguration stored, CancellationToken cancellationToken)
+    {
+        HistoryHead head = stored.Head;
+        if (head.Problem is { } problem)
+            throw problem;
+        if (head.State is not { Revision: var number })
+            return [];
+
+        List<ConfigurationRevision> revisions = head.HasGap(stored) ? [new() { Number = number + 1, Kind = ConfigurationRevisionKind.Gap }] : [];
+        for (int count = 0; count < Kept && await client.TryGetAsync(head.PathOf(number), cancellationToken) is { } znode; count++)
+        {
+            HistoryEntry entry = HistoryJson.TryRead(znode, HistoryJson.Default.HistoryEntry) ?? throw Damaged(znode.Path);
+            revisions.Add(new()
+            {
+                Number = number--,
+                Kind = ConfigurationRevisionKind.Change,
+                Time = DateTimeOffset.FromUnixTimeMilliseconds(znode.Stat.Ctime),
+                Author = entry.Author,
+                Message = entry.Message,
+                Keys = entry.Keys,
+                KeyCount = entry.KeyCount,
+            });
+            if (entry.FollowsGap)
+                revisions.Add(new() { Number = number--, Kind = ConfigurationRevisionKind.Gap });
+        }
+
+        // Without the newest record, there is no state to return to.
+        if (number == head.State.Revision)
+            return [];
+
+        revisions.Add(new() { Number = number, Kind = ConfigurationRevisionKind.Start });
+        return revisions;
+    }
+
+    /// <summary>Returns the content that undoes changes.</summary>
+    /// <param name="head">The directory.</param>
+    /// <param name="changes">The numbers of recorded changes, newest first.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<Dictionary<ZnodePath, ZnodeContent>> ReadReplacedAsync(
+        HistoryHead head, IEnumerable<long> changes, CancellationToken cancellationToken)
+    {
+        Dictionary<ZnodePath, ZnodeContent> contents = [];
+        foreach (ZnodePath revision in changes.Select(head.PathOf))
+        {
+            // A child that was deleted or rewritten would restore a state that never existed.
+            ZnodeChildren parts = await client.GetChildrenAsync(revision, cancellationToken);
+            if (parts.Names.Count == 0 || parts.Stat.Cversion != parts.Names.Count)
+                throw Damaged(revision);
+
+            foreach (ZnodePath path in parts.Names.Select(revision.Child))
+            {
+                IReadOnlyList<Acl> acl = (await client.GetAclAsync(path, cancellationToken)).Entries;
+                Znode? part = await client.TryGetAsync(path, cancellationToken);
+                if (part is not { Stat.Version: 0 } || ZnodeContent.TryDeserialize(root, part.Data) is not { } znodes)
+                    throw Damaged(path);
+
+                // The oldest data and the newest ACL apply.
+                foreach ((ZnodePath znode, byte[]? data) in znodes)
+                    contents[znode] = new(data, contents.GetValueOrDefault(znode)?.Acl ?? (data is null ? null : acl));
+            }
+        }
+
+        return contents;
+    }
+
+    /// <summary>Deletes all but the newest revisions, oldest first.</summary>
+    /// <returns>The number of revisions that were deleted.</returns>
+    public async Task<int> TrimAsync(ZnodePath directory, int keep, CancellationToken cancellationToken)
+    {
+        int deleted = 0;
+        foreach (string name in (await NamesAsync(directory, cancellationToken)).Order(StringComparer.Ordinal).SkipLast(keep))
+        {
+            ZnodePath revision = directory / name;
+            IZnodeTransaction transaction = client.BeginTransaction();
+            foreach (string part in await NamesAsync(revision, cancellationToken))
+                transaction.Delete(revision / part);
+
+            // Another writer may have deleted it first.
+            TransactionOutcome outcome = await transaction.Delete(revision).CommitAsync(cancellationToken);
+            if (outcome.Committed)
+                deleted++;
+            else if (outcome.Error != ErrorCode.NoNode || await client.ExistsAsync(revision, cancellationToken) is not null)
+                throw new CoordinationException(outcome.Error, $"The server rejected the deletion of {revision}: {outcome.Error}.", revision);
+        }
+
+        return deleted;
+    }
+
+    private static string TextOf(IReadOnlyList<Acl>? acl) =>
+        string.Join('\n', (acl ?? []).Select(static entry => $"{entry.Permissions} {entry.Scheme} {entry.Id}"));
+
+    private static InvalidDataException Damaged(ZnodePath path) =>
+        new($"The history at {path} is damaged. To start a new history, delete that znode with its children.");
+
+    private async Task<IReadOnlyList<string>> NamesAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetChildrenAsync(path, cancellationToken)).Names;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return [];
+        }
+    }
+}
+
+/// <summary>A revision and the operations that create it.</summary>
+internal sealed record PendingRevision(HistoryHead Head, long Number, Guid Id, List<TransactionStep> Steps);

@@ -1,0 +1,98 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Recipes;
+
+/// <summary>Represents a change that is checked and ready for <see cref="ConfigurationWriter.CommitAsync"/>.</summary>
+public sealed class ConfigurationPlan
+{
+    /// <summary>The header of an operation, the length of its path, and its version or flags.</summary>
+    private const int BytesPerOperation = 17;
+
+    /// <summary>The ACL that allows everything to everyone.</summary>
+    private const int BytesPerAcl = 27;
+
+    /// <summary>Creates a plan that writes nothing.</summary>
+    internal ConfigurationPlan(StoredConfiguration before) => (Before, After, Changes, Steps) = (before, before.Snapshot, [], []);
+
+    /// <param name="before">The state that the plan is based on.</param>
+    /// <param name="desired">The data of every znode afterwards.</param>
+    /// <param name="target">The keys that applications must read from those znodes, or null for any.</param>
+    /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
+    internal ConfigurationPlan(
+        StoredConfiguration before,
+        Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired,
+        Dictionary<string, string?>? target,
+        IEnumerable<ZnodePath> guarded)
+    {
+        // A root with a default stat would count as a missing chroot.
+        Before = before;
+        After = ConfigurationSnapshot.From(before.Source, desired.Select(static pair => new Znode(pair.Key, pair.Value, new() { Czxid = 1 })));
+
+        // Damaged znodes can be repaired one at a time.
+        string? problem = target is null ? (before.Snapshot.Error is null ? After.Error : null)
+            : After.Error ?? ConfigurationKeyChange.Between(target, After.Values)
+                .Select(static wrong => $"The key '{wrong.Key}' cannot be stored so that applications read it back unchanged.")
+                .FirstOrDefault();
+        if (problem is not null)
+            throw new CoordinationException(ErrorCode.BadArguments, $"{problem} Nothing was changed.", before.Root);
+
+        Changes = ConfigurationKeyChange.Between(before.Snapshot.Values, After.Values);
+        Steps = StepsOf(before, desired, [.. guarded]);
+    }
+
+    /// <summary>Gets the state that the plan is based on.</summary>
+    public StoredConfiguration Before { get; }
+
+    /// <summary>Gets the keys and znodes that the plan produces. The znodes have no metadata.</summary>
+    public ConfigurationSnapshot After { get; }
+
+    /// <summary>Gets the keys that change.</summary>
+    public IReadOnlyList<ConfigurationKeyChange> Changes { get; }
+
+    /// <summary>Gets a value indicating whether this is a rollback across writes that the history does not record.</summary>
+    public bool CrossesGap { get; internal set; }
+
+    /// <summary>Gets the size of the request in bytes, without the history record, a chroot and longer ACLs.</summary>
+    public long MinimumRequestSize => Steps.Sum(static step => (long)BytesPerOperation + Encoding.UTF8.GetByteCount(step.Path.Value) + step.Type switch
+    {
+        OpCode.Create => sizeof(int) + step.Data.Length + BytesPerAcl,
+        OpCode.SetData => sizeof(int) + step.Data.Length,
+        _ => 0,
+    });
+
+    /// <summary>The operations, without ACLs. There are none if the plan writes nothing.</summary>
+    internal IReadOnlyList<TransactionStep> Steps { get; }
+
+    /// <summary>The content that the plan restores. A znode that is created again gets its former ACL.</summary>
+    internal Dictionary<ZnodePath, ZnodeContent> Contents { get; init; } = [];
+
+    /// <summary>The revision that the plan returns to. Such a plan fails after any newer revision.</summary>
+    internal long? Revision { get; set; }
+
+    private static List<TransactionStep> StepsOf(
+        StoredConfiguration before, Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired, HashSet<ZnodePath> guarded)
+    {
+        ZnodePath[] deleted = [.. before.Znodes.Keys.Where(path => !desired.ContainsKey(path)).OrderDescending()];
+        ZnodePath[] created = [.. desired.Keys.Where(path => !before.Znodes.ContainsKey(path)).Order()];
+
+        // A transaction cannot check the children of a znode. Rewriting the parent lets other writers detect new and removed keys.
+        HashSet<ZnodePath> parents = [.. deleted.Concat(created).Where(path => path != before.Root).Select(static path => path.Parent)];
+        List<TransactionStep> steps = [];
+        foreach ((ZnodePath path, Znode znode) in before.Znodes)
+        {
+            if (!desired.TryGetValue(path, out ReadOnlyMemory<byte> data))
+                continue;
+            if (parents.Contains(path) || !data.Span.SequenceEqual(znode.Data.Span))
+                steps.Add(new(OpCode.SetData, path, data, znode.Stat.Version));
+            else if (guarded.Contains(path))
+                steps.Add(new(OpCode.Check, path, Version: znode.Stat.Version));
+        }
+
+        steps.AddRange(deleted.Select(path => new TransactionStep(OpCode.Delete, path, Version: before.Znodes[path].Stat.Version)));
+        steps.AddRange(created.Select(path => new TransactionStep(OpCode.Create, path, desired[path])));
+        return steps;
+    }
+}

@@ -1,0 +1,39 @@
+namespace Coordination.Recipes;
+
+/// <summary>Specifies what led to a revision.</summary>
+public enum ConfigurationRevisionKind
+{
+    /// <summary>A change that the history records.</summary>
+    Change,
+
+    /// <summary>Writes that the history does not record, such as those of other clients.</summary>
+    Gap,
+
+    /// <summary>The state before the oldest change that is kept.</summary>
+    Start,
+}
+
+/// <summary>Describes one state of a configuration that you can roll back to. It contains no values.</summary>
+public sealed record ConfigurationRevision
+{
+    /// <summary>Gets the number of the revision. Numbers increase by one.</summary>
+    public required long Number { get; init; }
+
+    /// <summary>Gets what led to the revision. The other properties are set only for <see cref="ConfigurationRevisionKind.Change"/>.</summary>
+    public required ConfigurationRevisionKind Kind { get; init; }
+
+    /// <summary>Gets the time of the change, by the server's clock.</summary>
+    public DateTimeOffset? Time { get; init; }
+
+    /// <summary>Gets the author, as the writer stated it. The server does not verify it.</summary>
+    public string? Author { get; init; }
+
+    /// <summary>Gets the author's message.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>Gets the first ten keys that changed.</summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
+    /// <summary>Gets the number of keys that changed.</summary>
+    public int KeyCount { get; init; }
+}

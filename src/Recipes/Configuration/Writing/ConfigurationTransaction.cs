@@ -1,0 +1,180 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Commits a plan and its revision in one transaction. It fails if a znode that the plan relies on has changed.</summary>
+internal sealed class ConfigurationTransaction(ICoordinationClient client, ConfigurationWriter writer, ConfigurationPlan plan)
+{
+    private const int MaxSends = 3;
+
+    private readonly ZnodePath _root = plan.Before.Root;
+    private readonly ConfigurationHistory _history = new(client, plan.Before.Root);
+    private readonly AclLookup _acls = new(client, plan);
+
+    /// <summary>Every conflict has the same code, so that callers need only one check.</summary>
+    public static CoordinationException Failure(ErrorCode error, ZnodePath path) => error switch
+    {
+        _ when IsConflict(error) =>
+            new(ErrorCode.BadVersion, $"Another client changed {path} meanwhile. Nothing was changed. Review the keys and try again.", path),
+        ErrorCode.NoAuth => new(error, $"You have no permission to change {path}. Nothing was changed.", path),
+        _ => new(error, $"The server rejected the change to {path}: {error}. Nothing was changed.", path),
+    };
+
+    public async Task<ConfigurationCommit> CommitAsync(string? message, CancellationToken cancellationToken)
+    {
+        var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
+        if (commit.Replaced.Count == 0)
+            return commit;
+
+        List<TransactionStep> change = await AddParentsAndAclsAsync(cancellationToken);
+        IReadOnlyList<Acl>? rootAcl = await _acls.GetAsync(_root, cancellationToken);
+        StoredConfiguration current = plan.Before;
+        string? problem = current.Head.Problem?.Message;
+        for (int attempt = 1; problem is null; attempt++)
+        {
+            PendingRevision revision;
+            Rejection? rejection;
+            try
+            {
+                revision = await _history.PrepareAsync(current, commit, writer.Author, message, rootAcl, cancellationToken);
+                rejection = await SendAsync(change, revision, cancellationToken);
+            }
+            catch (CoordinationException e) when (e.Code is ErrorCode.NoAuth or ErrorCode.BadArguments)
+            {
+                // Nothing was committed. If the change itself is the cause, it fails again without the revision.
+                problem = e.Code == ErrorCode.NoAuth ? e.Message : "With the old values, the request is too large.";
+                break;
+            }
+
+            if (rejection is null)
+            {
+                await TryTrimAsync(revision.Head.Path, cancellationToken);
+                return new(plan, commit.Replaced) { Revision = revision.Number };
+            }
+
+            if (!IsConflict(rejection.Error))
+            {
+                problem = rejection.Error == ErrorCode.NoAuth
+                    ? $"You have no permission to write {rejection.Path}."
+                    : $"The server rejected {rejection.Path}: {rejection.Error}.";
+                break;
+            }
+
+            // Only the revision conflicts, so another writer changed other keys. The plan is still valid, unless it is a rollback.
+            if (plan.Revision is not null || attempt == ConfigurationWriter.MaxAttempts)
+                throw Failure(ErrorCode.BadVersion, _root);
+
+            await ConfigurationWriter.BackOffAsync(attempt, cancellationToken);
+            HistoryHead previous = current.Head;
+            current = await writer.ReadAsync(cancellationToken);
+            bool isStuck = attempt >= MaxSends && current.Head == previous;
+            problem = current.Head.Problem?.Message ?? (isStuck ? $"{rejection.Path} is in the way. Purge the history." : null);
+        }
+
+        await SendAsync(change, revision: null, cancellationToken);
+        return new(plan, commit.Replaced) { Warning = $"The change is not in the history, where it appears as a gap. {problem}" };
+    }
+
+    private static bool IsConflict(ErrorCode error) => error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty;
+
+    private async Task<Dictionary<ZnodePath, ZnodeContent>> ReadReplacedAsync(CancellationToken cancellationToken)
+    {
+        Dictionary<ZnodePath, Znode> before = plan.Before.Znodes;
+        ZnodePath[] changed =
+        [
+            .. from step in plan.Steps
+               where step.Type is OpCode.Create or OpCode.Delete
+                   || (step.Type == OpCode.SetData && !step.Data.Span.SequenceEqual(before[step.Path].Data.Span))
+               select step.Path,
+        ];
+        await _acls.LoadAsync(changed.Where(before.ContainsKey), cancellationToken);
+
+        Dictionary<ZnodePath, ZnodeContent> replaced = [];
+        foreach (ZnodePath path in changed)
+        {
+            replaced[path] = before.TryGetValue(path, out Znode? znode)
+                ? new(znode.Data.ToArray(), await _acls.GetAsync(path, cancellationToken))
+                : ZnodeContent.Missing;
+
+            // The znode was just deleted. Its value must not be recorded without its ACL.
+            if (replaced[path] is { Data.Length: > 0, Acl: null })
+                throw Failure(ErrorCode.NoNode, path);
+        }
+
+        return replaced;
+    }
+
+    private async Task<List<TransactionStep>> AddParentsAndAclsAsync(CancellationToken cancellationToken)
+    {
+        List<TransactionStep> steps = [];
+        if (!plan.Before.Znodes.ContainsKey(_root) && !_root.IsRoot)
+        {
+            for (ZnodePath path = _root.Parent; !path.IsRoot && await client.ExistsAsync(path, cancellationToken) is null; path = path.Parent)
+                steps.Insert(0, new(OpCode.Create, path));
+        }
+
+        foreach (TransactionStep step in plan.Steps)
+        {
+            steps.Add(step.Type == OpCode.Create
+                ? step with { Acl = AclLookup.RequireComplete(await _acls.GetAsync(step.Path, cancellationToken), step.Path) }
+                : step);
+        }
+
+        return steps;
+    }
+
+    /// <summary>Throws if the change itself is rejected.</summary>
+    /// <returns>Null after the commit, or the reason why the revision was rejected.</returns>
+    private async Task<Rejection?> SendAsync(List<TransactionStep> change, PendingRevision? revision, CancellationToken cancellationToken)
+    {
+        List<TransactionStep> steps = [.. change, .. revision?.Steps ?? []];
+        if (await SendUntilKnownAsync(steps, revision, cancellationToken) is not { } failed)
+            return null;
+
+        int index = Math.Max(0, failed.FailedIndex);
+        return index < change.Count ? throw Failure(failed.Error, steps[index].Path) : new(failed.Error, steps[index].Path);
+    }
+
+    /// <summary>A transaction that creates a revision can commit only once, so it is safe to send again after a lost reply.</summary>
+    /// <returns>Null after the commit.</returns>
+    private async Task<TransactionOutcome?> SendUntilKnownAsync(
+        List<TransactionStep> steps, PendingRevision? revision, CancellationToken cancellationToken)
+    {
+        for (int send = 1; ; send++)
+        {
+            try
+            {
+                TransactionOutcome outcome = await steps
+                    .Aggregate(client.BeginTransaction(), static (transaction, step) => step.AddTo(transaction))
+                    .CommitAsync(cancellationToken);
+                return outcome.Committed || (send > 1 && await _history.ContainsAsync(revision!, cancellationToken)) ? null : outcome;
+            }
+            catch (CoordinationException e) when (e is OutcomeUnknownException || send > 1)
+            {
+                if (e is not OutcomeUnknownException || revision is null || send == MaxSends)
+                {
+                    throw new OutcomeUnknownException(
+                        "The connection was lost before the server answered. Either all changes were applied or none; read the keys to see "
+                        + "which. A server also closes the connection if the transaction exceeds its jute.maxbuffer.",
+                        _root,
+                        e);
+                }
+            }
+        }
+    }
+
+    private async Task TryTrimAsync(ZnodePath directory, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _history.TrimAsync(directory, ConfigurationHistory.Kept, cancellationToken);
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        {
+            // The change is committed, and the next one trims the history.
+        }
+    }
+
+    private sealed record Rejection(ErrorCode Error, ZnodePath Path);
+}

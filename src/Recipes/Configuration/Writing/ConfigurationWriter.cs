@@ -1,0 +1,240 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Recipes;
+
+/// <summary>Changes the keys that applications load with <c>AddConfiguration</c>, and keeps a history of the last 50 changes.</summary>
+/// <remarks>
+/// Each change is one transaction that includes new parents and the history record. The writer is thread-safe. It does not run the
+/// application's validation; use <see cref="ConfigurationRollout"/> to see whether running instances accept a change.
+/// </remarks>
+public sealed class ConfigurationWriter
+{
+    /// <summary>The most characters that a message can have.</summary>
+    public const int MaxMessageLength = 1000;
+
+    internal const int MaxAttempts = 50;
+
+    private readonly ICoordinationClient _client;
+    private readonly CoordinationConfigurationSource _source;
+    private readonly ConfigurationHistory _history;
+
+    /// <summary>Initializes a new instance of the <see cref="ConfigurationWriter"/> class.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="root">The path that the application passes to <c>AddConfiguration</c>.</param>
+    /// <param name="layout">The application's layout.</param>
+    public ConfigurationWriter(ICoordinationClient client, ZnodePath root, ConfigurationLayout layout = ConfigurationLayout.KeyPerZnode)
+        : this(client, new CoordinationConfigurationSource { Root = root.Value, Layout = layout })
+    {
+    }
+
+    /// <summary>Initializes a new instance of the <see cref="ConfigurationWriter"/> class for a source.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="source">The source. Only <c>Root</c>, <c>Layout</c>, <c>ApplicationName</c> and <c>Profiles</c> are used.</param>
+    /// <exception cref="InvalidOperationException">The source's root, application name or profiles do not form valid paths.</exception>
+    public ConfigurationWriter(ICoordinationClient client, CoordinationConfigurationSource source)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(source);
+        _client = client;
+        _source = new() { Root = source.Root, Layout = source.Layout, ApplicationName = source.ApplicationName };
+        foreach (string profile in source.Profiles)
+            _source.Profiles.Add(profile);
+        Root = ConfigurationRoots.PathsOf(_source)[^1];
+        _history = new(client, Root);
+    }
+
+    /// <summary>Gets the subtree that changes go to. With the Spring Cloud layout, it is the most specific context.</summary>
+    public ZnodePath Root { get; }
+
+    /// <summary>Gets the author that the history shows. The default is the user and the machine, as in <c>ann@build-7</c>.</summary>
+    public string Author
+    {
+        get;
+        init => field = InstanceReport.Clean(value ?? throw new ArgumentNullException(nameof(value)));
+    } = $"{Environment.UserName}@{Environment.MachineName}";
+
+    /// <summary>Sets one key. If another client interferes, the writer reads again and retries.</summary>
+    /// <param name="key">The key, such as <c>Prices:Vat</c>. Case does not matter.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="message">A message for the history.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The change.</returns>
+    /// <exception cref="ArgumentException">The key has more than 100 levels, or the message is too long.</exception>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    /// <exception cref="CoordinationException">The change failed. See <see cref="CommitAsync"/>.</exception>
+    public Task<ConfigurationCommit> SetAsync(string key, string? value, string? message = null, CancellationToken cancellationToken = default) =>
+        UpdateAsync(stored => stored.PlanSet(key, value), message, cancellationToken);
+
+    /// <summary>Removes a key, or a section with all of its keys. If another client interferes, the writer reads again and retries.</summary>
+    /// <param name="key">The key or section.</param>
+    /// <param name="message">A message for the history.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The change. It lists no keys if the key was not set.</returns>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    /// <exception cref="CoordinationException">The change failed. See <see cref="CommitAsync"/>.</exception>
+    public Task<ConfigurationCommit> RemoveAsync(string key, string? message = null, CancellationToken cancellationToken = default) =>
+        UpdateAsync(stored => stored.PlanRemove(key), message, cancellationToken);
+
+    /// <summary>Reads the stored configuration, from which you can plan a change and review it before you commit it.</summary>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The configuration as it was at one moment.</returns>
+    /// <exception cref="InvalidDataException">The subtree has more znodes than applications read.</exception>
+    /// <exception cref="TimeoutException">The znodes change faster than they can be read.</exception>
+    public async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        HistoryHead head = await _history.ReadHeadAsync(cancellationToken);
+        for (int attempt = 1; attempt <= MaxAttempts; attempt++)
+        {
+            // The znodes belong to a revision only if it is the newest one both before and after the read.
+            ConfigurationSnapshot snapshot = await ConfigurationSnapshot.ReadAsync(_client, _source, cancellationToken);
+            HistoryHead after = await _history.ReadHeadAsync(cancellationToken);
+            if (after.Stat?.Mzxid == head.Stat?.Mzxid)
+                return new(_source, snapshot, after);
+            head = after;
+        }
+
+        throw new TimeoutException($"The znodes under {Root} change faster than they can be read. Try again.");
+    }
+
+    /// <summary>Commits a plan in one transaction. If the history cannot be written, the change proceeds and the result has a warning.</summary>
+    /// <param name="plan">A plan that is based on a read by this writer.</param>
+    /// <param name="message">A message for the history.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The change.</returns>
+    /// <exception cref="ArgumentException">The plan is another writer's, or the message exceeds <see cref="MaxMessageLength"/>.</exception>
+    /// <exception cref="OutcomeUnknownException">A reply was lost, and the writer could not find out whether the change was stored.</exception>
+    /// <exception cref="CoordinationException">
+    /// Nothing was changed. The code is <see cref="ErrorCode.BadVersion"/> if another client changed a znode that the plan relies on.
+    /// </exception>
+    public async Task<ConfigurationCommit> CommitAsync(ConfigurationPlan plan, string? message = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        if (plan.Before.Source != _source)
+            throw new ArgumentException("The plan is based on a read by another writer.", nameof(plan));
+        if (message?.Length > MaxMessageLength)
+            throw new ArgumentException($"The message has more than {MaxMessageLength} characters.", nameof(message));
+
+        await CallerContext.Leave();
+        message ??= plan.Revision is { } revision ? $"Roll back to revision {revision}" : null;
+        return await new ConfigurationTransaction(_client, this, plan).CommitAsync(message, cancellationToken);
+    }
+
+    /// <summary>Undoes one change in a new change. It keeps later changes to other znodes, and does not need the history.</summary>
+    /// <param name="commit">A change by this writer.</param>
+    /// <param name="message">A message for the history.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The new change.</returns>
+    /// <exception cref="ArgumentException">The change is another writer's.</exception>
+    /// <exception cref="CoordinationException">
+    /// The change failed. The code is <see cref="ErrorCode.BadVersion"/> if one of its znodes has other data by now.
+    /// </exception>
+    public Task<ConfigurationCommit> UndoAsync(ConfigurationCommit commit, string? message = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(commit);
+        if (commit.Plan.Before.Source != _source)
+            throw new ArgumentException("The change was made by another writer.", nameof(commit));
+
+        return UpdateAsync(
+            stored =>
+            {
+                foreach (TransactionStep step in commit.Plan.Steps.Where(step => commit.Replaced.ContainsKey(step.Path)))
+                {
+                    Znode? znode = stored.Znodes.GetValueOrDefault(step.Path);
+                    if (step.Type == OpCode.Delete ? znode is not null : znode is null || !znode.Data.Span.SequenceEqual(step.Data.Span))
+                        throw ConfigurationTransaction.Failure(ErrorCode.BadVersion, step.Path);
+                }
+
+                return commit.Replaced.Count == 0 ? new(stored) : stored.PlanZnodes(commit.Replaced);
+            },
+            message,
+            cancellationToken);
+    }
+
+    /// <summary>Lists the revisions that you can roll back to.</summary>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The revisions, newest first. The first one is the current state. The list is empty if no change is recorded.</returns>
+    /// <exception cref="InvalidDataException">The history is damaged.</exception>
+    /// <exception cref="AccessDeniedException">The client has no permission to read the configuration or its history.</exception>
+    public async Task<IReadOnlyList<ConfigurationRevision>> GetHistoryAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await _history.ListAsync(await ReadAsync(cancellationToken), cancellationToken);
+    }
+
+    /// <summary>Plans to return to a revision by undoing every later change. The commit fails if there is a newer revision by then.</summary>
+    /// <param name="revision">The number of the revision.</param>
+    /// <param name="force">
+    /// Whether to cross a gap. Writes in a gap cannot be undone, so they remain unless an undone change concerns the same znode.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The plan.</returns>
+    /// <exception cref="InvalidDataException">The history is damaged.</exception>
+    /// <exception cref="CoordinationException">
+    /// The revision is not kept (<see cref="ErrorCode.NoNode"/>), a gap is in the way (<see cref="ErrorCode.BadVersion"/>), or the client
+    /// has no permission to read an old value.
+    /// </exception>
+    public async Task<ConfigurationPlan> PlanRollbackAsync(long revision, bool force = false, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        StoredConfiguration stored = await ReadAsync(cancellationToken);
+        List<ConfigurationRevision> kept = await _history.ListAsync(stored, cancellationToken);
+        if (!kept.Exists(entry => entry.Number == revision))
+        {
+            string range = kept.Count == 0 ? "The history is empty." : $"The history has revisions {kept[^1].Number} to {kept[0].Number}.";
+            throw new CoordinationException(ErrorCode.NoNode, $"There is no revision {revision} of {Root}. {range}", Root);
+        }
+
+        List<ConfigurationRevision> later = kept.FindAll(entry => entry.Number > revision);
+        bool crossesGap = later.Exists(static entry => entry.Kind == ConfigurationRevisionKind.Gap);
+        if (crossesGap && !force)
+        {
+            throw new CoordinationException(
+                ErrorCode.BadVersion, $"{Root} has writes after revision {revision} that are not in the history. To proceed, force the rollback.", Root);
+        }
+
+        IEnumerable<long> changes = later.Where(static entry => entry.Kind == ConfigurationRevisionKind.Change).Select(static entry => entry.Number);
+        Dictionary<ZnodePath, ZnodeContent> contents = await _history.ReadReplacedAsync(stored.Head, changes, cancellationToken);
+        ConfigurationPlan plan = contents.Count == 0 ? new(stored) : stored.PlanZnodes(contents);
+        (plan.Revision, plan.CrossesGap) = (revision, crossesGap);
+        return plan;
+    }
+
+    /// <summary>Deletes every revision with its old values. The numbering continues.</summary>
+    /// <remarks>The servers' transaction logs, snapshots and backups still contain the values until those files are deleted.</remarks>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The number of changes that were deleted.</returns>
+    /// <exception cref="CoordinationException">A revision could not be deleted.</exception>
+    public async Task<int> PurgeHistoryAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        await _client.SyncAsync(Root, cancellationToken);
+        int deleted = 0;
+        foreach (ZnodePath directory in RolloutPaths.AllOf(RolloutPaths.History, Root))
+            deleted += await _history.TrimAsync(directory, keep: 0, cancellationToken);
+        return deleted;
+    }
+
+    internal static Task BackOffAsync(int attempt, CancellationToken cancellationToken) =>
+        Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(10 * attempt)), TimeProvider.System, cancellationToken);
+
+    private async Task<ConfigurationCommit> UpdateAsync(
+        Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)
+    {
+        await CallerContext.Leave();
+        for (int attempt = 1; ; attempt++)
+        {
+            ConfigurationPlan next = plan(await ReadAsync(cancellationToken));
+            try
+            {
+                return await CommitAsync(next, message, cancellationToken);
+            }
+            catch (CoordinationException e) when (e.Code == ErrorCode.BadVersion && attempt < MaxAttempts)
+            {
+                await BackOffAsync(attempt, cancellationToken);
+            }
+        }
+    }
+}

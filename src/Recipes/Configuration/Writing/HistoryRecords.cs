@@ -1,0 +1,59 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The data of a history's directory. Each recorded change rewrites it, which orders the revisions.</summary>
+/// <param name="Revision">The newest recorded revision.</param>
+/// <param name="BasedOn">The newest write that its writer had seen.</param>
+/// <param name="ZnodeCount">The number of znodes that it left.</param>
+/// <param name="Layout">The layout that its writer used.</param>
+internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount, ConfigurationLayout Layout);
+
+/// <summary>The data of a revision's znode. The old values are in its children, one child for each ACL.</summary>
+/// <param name="Id">Identifies the transaction after a lost reply.</param>
+/// <param name="FollowsGap">Whether the previous number stands for writes that are not recorded.</param>
+/// <param name="Author">The author.</param>
+/// <param name="Message">The author's message.</param>
+/// <param name="Keys">The first keys that changed.</param>
+/// <param name="KeyCount">The number of keys that changed.</param>
+internal sealed record HistoryEntry(Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount);
+
+/// <summary>A history's directory as it was read.</summary>
+/// <param name="Path">The directory.</param>
+/// <param name="Stat">Its metadata, or null if it does not exist or cannot be read.</param>
+/// <param name="State">Its data, or null before the first revision.</param>
+/// <param name="Problem">Why the history cannot be used, or null.</param>
+internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, HistoryState? State = null, Exception? Problem = null)
+{
+    /// <summary>Whether the znodes were written after the newest revision. It compares zxids, because a hash could reveal a weak secret.</summary>
+    public bool HasGap(StoredConfiguration stored) => State is not null
+        && (stored.Znodes.Count != State.ZnodeCount
+            || stored.Znodes.Values.Any(znode => znode.Stat.Mzxid > State.BasedOn && znode.Stat.Mzxid != Stat?.Mzxid));
+
+    public ZnodePath PathOf(long revision) => Path / FormattableString.Invariant($"{revision:D10}");
+}
+
+[JsonSerializable(typeof(HistoryState))]
+[JsonSerializable(typeof(HistoryEntry))]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+internal sealed partial class HistoryJson : JsonSerializerContext
+{
+    /// <returns>Null if the data is damaged.</returns>
+    public static T? TryRead<T>(Znode? znode, JsonTypeInfo<T> type)
+        where T : class
+    {
+        try
+        {
+            return znode is null ? null : JsonSerializer.Deserialize(znode.Data.Span, type);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

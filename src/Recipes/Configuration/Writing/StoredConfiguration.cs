@@ -1,0 +1,202 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Recipes;
+
+/// <summary>Represents the subtree that a <see cref="ConfigurationWriter"/> changes, as it was at one moment.</summary>
+/// <remarks>Its methods plan a change without contacting the server. Pass the plan to <see cref="ConfigurationWriter.CommitAsync"/>.</remarks>
+public sealed class StoredConfiguration
+{
+    internal StoredConfiguration(CoordinationConfigurationSource source, ConfigurationSnapshot all, HistoryHead head)
+    {
+        (Source, Root, Head, Warnings) = (source, all.Roots[^1], head, all.Warnings);
+        Znode[] znodes = [.. all.Znodes.Where(znode => znode.Path.IsAtOrBelow(Root))];
+        Znodes = znodes.ToDictionary(static znode => znode.Path);
+
+        // An empty root counts as a missing document, so that the first one can be written.
+        bool isBlank = source.Layout == ConfigurationLayout.JsonDocument && znodes is [{ Data.IsEmpty: true }, ..];
+        Snapshot = isBlank ? ConfigurationSnapshot.From(source, []) : all.Roots.Count == 1 ? all : ConfigurationSnapshot.From(source, znodes);
+        Zxid = znodes.Select(static znode => znode.Stat.Mzxid).DefaultIfEmpty().Max();
+    }
+
+    /// <summary>Gets the root of the subtree. With the Spring Cloud layout, it is the most specific context.</summary>
+    public ZnodePath Root { get; }
+
+    /// <summary>Gets the keys and znodes of the subtree.</summary>
+    public ConfigurationSnapshot Snapshot { get; }
+
+    /// <summary>Gets descriptions of data that applications ignore or repair, in any subtree that they read.</summary>
+    public IReadOnlyList<string> Warnings { get; }
+
+    /// <summary>Gets the zxid of the last write to any of the znodes, or 0 if there are none. Every change by a writer increases it.</summary>
+    public long Zxid { get; }
+
+    internal CoordinationConfigurationSource Source { get; }
+
+    internal Dictionary<ZnodePath, Znode> Znodes { get; }
+
+    internal HistoryHead Head { get; }
+
+    /// <summary>Plans to set one key. An existing key keeps its spelling and its znode.</summary>
+    /// <param name="key">The key, such as <c>Prices:Vat</c>.</param>
+    /// <param name="value">The value.</param>
+    /// <returns>The plan.</returns>
+    /// <exception cref="ArgumentException">The key has more than 100 levels.</exception>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result back.</exception>
+    public ConfigurationPlan PlanSet(string key, string? value)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return ConfigurationKeys.DepthViolation(key) is { } tooDeep
+            ? throw new ArgumentException(tooDeep)
+            : Plan(Merge(ValidKeys(), new(StringComparer.OrdinalIgnoreCase) { [key] = value }), document: null, guarded: []);
+    }
+
+    /// <summary>Plans to remove a key, or a section with all of its keys.</summary>
+    /// <param name="key">The key or section.</param>
+    /// <returns>The plan. It has no changes if the key is not set.</returns>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    public ConfigurationPlan PlanRemove(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return Plan(Copy(ValidKeys().Where(pair => !KeySections.IsAtOrUnder(pair.Key, key))), document: null, guarded: []);
+    }
+
+    /// <summary>Plans to apply a JSON document such as <c>appsettings.json</c>. An array in it replaces the stored array.</summary>
+    /// <param name="json">The document. It can have comments and trailing commas.</param>
+    /// <param name="prune">Whether to remove all keys that the document does not have. This also replaces data that cannot be read.</param>
+    /// <returns>The plan. Its commit fails if one of the document's keys, or with <paramref name="prune"/> any key, has changed.</returns>
+    /// <exception cref="ArgumentException">The document is not valid configuration.</exception>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result back.</exception>
+    public ConfigurationPlan PlanImport(string json, bool prune = false)
+    {
+        ArgumentNullException.ThrowIfNull(json);
+        json = json.TrimStart('\ufeff');
+        var asDocument = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
+        var file = ConfigurationSnapshot.From(asDocument, [new(asDocument.Root, Encoding.UTF8.GetBytes(json), Stat: default)]);
+        if (file.Error is { } error)
+            throw new ArgumentException(error.Replace($"The data of {asDocument.Root}", "The document", StringComparison.Ordinal), nameof(json));
+        if (prune)
+            return Plan(Copy(file.Values), json, Znodes.Keys);
+
+        HashSet<string> arrays = KeySections.ArraysOf(json);
+        Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !KeySections.IsInElement(pair.Key, arrays)));
+
+        // An empty object in the document has nothing to add to a section that already has keys.
+        HashSet<string> sections = KeySections.SectionsOf(kept.Keys);
+        sections.ExceptWith(KeySections.SectionsOf(file.Values.Keys).Concat(kept.Keys));
+        Dictionary<string, string?> added = Copy(file.Values.Where(pair => !string.IsNullOrEmpty(pair.Value) || !sections.Contains(pair.Key)));
+        return Plan(Merge(kept, added), Snapshot.Values.Count == 0 ? json : null, added.Keys.SelectMany(Snapshot.GetPaths));
+    }
+
+    /// <summary>Plans to replace the data of one znode, or to create it with its parents. The data is stored exactly as it is given.</summary>
+    /// <param name="path">The root or a znode under it.</param>
+    /// <param name="data">The data.</param>
+    /// <returns>The plan.</returns>
+    /// <exception cref="ArgumentException">The znode is not part of this configuration.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result.</exception>
+    public ConfigurationPlan PlanSetZnode(ZnodePath path, ReadOnlyMemory<byte> data) => Contains(path)
+        ? PlanZnodes(new() { [path] = new(data.ToArray(), Acl: null) })
+        : throw new ArgumentException($"{path} is not part of the configuration under {Root}.", nameof(path));
+
+    /// <summary>Plans to delete one znode that has no children.</summary>
+    /// <param name="path">A znode under the root.</param>
+    /// <returns>The plan. It has no changes if the znode does not exist.</returns>
+    /// <exception cref="ArgumentException">The znode is not under the root.</exception>
+    /// <exception cref="ZnodeNotEmptyException">The znode has children.</exception>
+    public ConfigurationPlan PlanDeleteZnode(ZnodePath path)
+    {
+        if (!Contains(path) || path == Root)
+            throw new ArgumentException($"{path} is not under the configuration root {Root}.", nameof(path));
+        return Znodes.Keys.Any(other => other != path && other.IsAtOrBelow(path))
+            ? throw new ZnodeNotEmptyException(path)
+            : PlanZnodes(new() { [path] = ZnodeContent.Missing });
+    }
+
+    internal bool Contains(ZnodePath path) => path.IsAtOrBelow(Root) && !RolloutPaths.IsReserved(path);
+
+    /// <summary>Plans to give some znodes exactly this content. A znode that other znodes need stays as an empty parent.</summary>
+    internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents)
+    {
+        Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired = CopyData();
+        foreach ((ZnodePath path, ZnodeContent content) in contents)
+        {
+            if (content.Data is { } data)
+                desired[path] = data;
+            else
+                desired.Remove(path);
+        }
+
+        // Applications keep their values if the root disappears or its document is blank.
+        desired.TryAdd(Root, ReadOnlyMemory<byte>.Empty);
+        if (Source.Layout == ConfigurationLayout.JsonDocument && desired[Root].IsEmpty)
+            desired[Root] = "{}\n"u8.ToArray();
+        foreach (ZnodePath path in desired.Keys.Where(path => path != Root).ToList())
+        {
+            ZnodePath parent = path.Parent;
+            while (desired.TryAdd(parent, ReadOnlyMemory<byte>.Empty))
+                parent = parent.Parent;
+        }
+
+        return new(this, desired, target: null, guarded: []) { Contents = contents };
+    }
+
+    private static Dictionary<string, string?> Copy(IEnumerable<KeyValuePair<string, string?>> keys) => new(keys, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>A key with an empty or null value may stand for an empty array or object. It goes away when it gets its first child.</summary>
+    private static Dictionary<string, string?> Merge(IReadOnlyDictionary<string, string?> kept, Dictionary<string, string?> added)
+    {
+        Dictionary<string, string?> target = Copy(kept);
+        foreach (string section in KeySections.SectionsOf(added.Keys).Except(KeySections.SectionsOf(target.Keys), target.Comparer))
+        {
+            if (string.IsNullOrEmpty(target.GetValueOrDefault(section)))
+                target.Remove(section);
+        }
+
+        foreach ((string key, string? value) in added)
+            target[key] = value;
+        return target;
+    }
+
+    private IReadOnlyDictionary<string, string?> ValidKeys() => Snapshot.Error is { } error
+        ? throw new InvalidDataException($"{error} Running applications keep their previous values.")
+        : Snapshot.Values;
+
+    private Dictionary<ZnodePath, ReadOnlyMemory<byte>> CopyData() => Znodes.ToDictionary(static pair => pair.Key, static pair => pair.Value.Data);
+
+    /// <param name="target">All keys afterwards.</param>
+    /// <param name="document">A JSON document that has exactly these keys, if there is one.</param>
+    /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
+    private ConfigurationPlan Plan(Dictionary<string, string?> target, string? document, IEnumerable<ZnodePath> guarded)
+    {
+        IReadOnlyList<ConfigurationKeyChange> changes = ConfigurationKeyChange.Between(Snapshot.Values, target);
+
+        // Removing a key from a root that does not exist must not create the root.
+        if (changes.Count == 0 && Snapshot.Error is null && (Snapshot.Znodes.Count > 0 || document is null))
+            return new(this);
+
+        return new(
+            this,
+            Source.Layout == ConfigurationLayout.JsonDocument ? PlanDocument(changes, document) : KeyTreeLayout.Plan(this, target),
+            target,
+            guarded);
+    }
+
+    private Dictionary<ZnodePath, ReadOnlyMemory<byte>> PlanDocument(IReadOnlyList<ConfigurationKeyChange> changes, string? document)
+    {
+        ReadOnlyMemory<byte> stored = Znodes.GetValueOrDefault(Root)?.Data ?? ReadOnlyMemory<byte>.Empty;
+        if (document is null)
+        {
+            using var reader = new StreamReader(new MemoryStream(ZnodeData.Gunzip(stored).ToArray()));
+            document = JsonEditor.Apply(stored.IsEmpty ? "{}\n" : reader.ReadToEnd(), changes);
+        }
+
+        byte[] bytes = Encoding.UTF8.GetBytes(document);
+        Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired = CopyData();
+        desired[Root] = stored.Span is [0x1f, 0x8b, ..] ? ZnodeData.Gzip(bytes) : bytes;
+        return desired;
+    }
+}

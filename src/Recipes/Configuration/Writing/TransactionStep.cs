@@ -1,0 +1,24 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>One operation of a transaction.</summary>
+/// <param name="Type">A create, set, delete or check.</param>
+/// <param name="Path">The znode.</param>
+/// <param name="Data">The data of a create or set.</param>
+/// <param name="Version">The version that an existing znode must have.</param>
+/// <param name="Acl">The ACL of a create, or null for the client's default.</param>
+internal sealed record TransactionStep(
+    OpCode Type, ZnodePath Path, ReadOnlyMemory<byte> Data = default, int Version = 0, IReadOnlyList<Acl>? Acl = null)
+{
+    public IZnodeTransaction AddTo(IZnodeTransaction transaction) => Type switch
+    {
+        OpCode.Check => transaction.Check(Path, Version),
+        OpCode.Delete => transaction.Delete(Path, Version),
+
+        // The client creates the root of a missing chroot itself.
+        OpCode.Create when !Path.IsRoot => transaction.Create(Path, Data, new() { Acl = Acl }),
+        _ => transaction.Set(Path, Data, Version),
+    };
+}

@@ -1,0 +1,52 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>What a znode held before a change. Restoring the bytes also restores the spelling of keys, comments and encodings.</summary>
+/// <param name="Data">The data, or null if the znode did not exist.</param>
+/// <param name="Acl">The znode's ACL, if it is known.</param>
+internal sealed record ZnodeContent(byte[]? Data, IReadOnlyList<Acl>? Acl)
+{
+    public static ZnodeContent Missing { get; } = new(Data: null, Acl: null);
+
+    /// <summary>Serializes znodes in gzip format. Paths are relative to the root, so that clients with any chroot can use them.</summary>
+    public static ReadOnlyMemory<byte> Serialize(ZnodePath root, IEnumerable<KeyValuePair<ZnodePath, ZnodeContent>> znodes)
+    {
+        using var stream = new MemoryStream();
+        using var writer = new BinaryWriter(stream, Encoding.UTF8);
+        foreach ((ZnodePath path, ZnodeContent content) in znodes)
+        {
+            writer.Write(RolloutPaths.Relative(path, root).Value);
+            writer.Write(content.Data?.Length ?? -1);
+            writer.Write(content.Data ?? []);
+        }
+
+        return ZnodeData.Gzip(stream.ToArray());
+    }
+
+    /// <returns>The data of each znode, or null if the input is damaged.</returns>
+    public static Dictionary<ZnodePath, byte[]?>? TryDeserialize(ZnodePath root, ReadOnlyMemory<byte> serialized)
+    {
+        try
+        {
+            using var stream = new MemoryStream(ZnodeData.Gunzip(serialized).ToArray());
+            using var reader = new BinaryReader(stream, Encoding.UTF8);
+            Dictionary<ZnodePath, byte[]?> znodes = [];
+            while (stream.Position < stream.Length)
+            {
+                (string relative, int length) = (reader.ReadString(), reader.ReadInt32());
+                if (ZnodePath.Violation(relative) is not null || RolloutPaths.IsReserved(relative) || length > stream.Length - stream.Position)
+                    return null;
+                znodes[relative == "/" ? root : root / relative] = length < 0 ? null : reader.ReadBytes(length);
+            }
+
+            return znodes;
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException or FormatException)
+        {
+            return null;
+        }
+    }
+}
