@@ -31,13 +31,16 @@ internal sealed class DashboardBackend
         var recipes = new RecipeViews(reader, _work, options);
         var searches = new SearchViews(reader, _work, options.ConfigurationPath);
         var znodes = new ZnodeViews(reader, _work);
-        _editor = new(Client, options.Validate, logger, _reads.Clear);
+        var history = new HistoryViews(Client, options.ConfigurationPath);
+        _editor = new(Client, options.ConfigurationPath, options.Validate, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)
         {
             ["locks"] = (request, token) => recipes.QueuesAsync(request, elections: false, token),
             ["elections"] = (request, token) => recipes.QueuesAsync(request, elections: true, token),
             ["services"] = recipes.ServicesAsync,
             ["configuration"] = searches.ConfigurationAsync,
+            ["history"] = history.HistoryAsync,
+            ["revision"] = history.RevisionAsync,
             ["search"] = searches.SearchAsync,
             ["znode"] = znodes.ZnodeAsync,
             ["value"] = znodes.ValueAsync,
@@ -53,8 +56,8 @@ internal sealed class DashboardBackend
         if (!_views.TryGetValue(request.View, out var view))
             throw new RefusalException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
-        // Each status probe opens a connection to every server.
-        var reuseFor = TimeSpan.FromMilliseconds(request.View == "ensemble" ? 800 : 80);
+        // Each status probe opens a connection to every server, and the history reads the whole configuration to find a gap.
+        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "history" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }
 
@@ -69,6 +72,10 @@ internal sealed class DashboardBackend
         catch (CoordinationException e)
         {
             throw ZnodeEditor.Explain(e);
+        }
+        catch (Exception e) when (e is InvalidDataException or TimeoutException)
+        {
+            throw new RefusalException(StatusCodes.Status422UnprocessableEntity, e.Message, e);
         }
         catch (OperationCanceledException e) when (!aborted.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 import { h } from './dom.js';
 import { create, edit } from './editor.js';
 import { age, size, text } from './format.js';
+import { counts, instances } from './rollout.js';
 import { link } from './route.js';
 import { badge, breadcrumbs, button, empty, filter, muted, pager, summary, table, title } from './widgets.js';
 
@@ -9,7 +10,11 @@ export const configuration = () => ({
     heading: () => title('Configuration', 'The values that your applications load. A saved change reaches them at once.', filter('Filter keys')),
     render: (data, { canWrite }) => [
         h('div', { class: 'bar', key: 'bar' },
-            breadcrumbs('configuration', data.path), canWrite && button('Add key', () => create(data.path, true))),
+            breadcrumbs('configuration', data.path),
+            h('div', { class: 'tools' },
+                h('a', { class: 'button', href: link('history', { path: data.path }) }, 'History'),
+                canWrite && button('Add key', () => create(data.path, true)))),
+        data.roots.length > 0 && h('div', { class: 'card roots', key: 'roots' }, data.roots.map(root)),
         data.sections.length > 0 && h('nav', { class: 'chips', key: 'sections', 'aria-label': 'Sections' }, data.sections.map(path =>
             h('a', { key: path, href: link('configuration', { path }) }, text(path.slice(path.lastIndexOf('/') + 1), 40)))),
         summary(data.keys.total, 'key', data.scan),
@@ -20,16 +25,24 @@ export const configuration = () => ({
     ],
 });
 
+const root = status => h('section', { key: status.root, 'aria-label': `Instances of ${status.root}` },
+    h('p', { class: 'summary' }, h('a', { class: 'name', href: link('configuration', { path: status.root }) }, text(status.root)), counts(status)),
+    instances(status));
+
 function keys(data, canWrite) {
     const columns = [['Key', 'w35'], ['Value'], ['Version', 'number w8'], ['Changed', 'number w15'], ...canWrite ? [['', 'number w8 action']] : []];
     return table('Keys', columns, data.keys.items.map(item => ({
-        key: item.path,
+        key: JSON.stringify([item.path, item.extraKey]),
         cells: [
             h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.key)),
             preview(item),
             item.version,
             age(item.modified, ' ago'),
-            ...canWrite ? [item.isText && h('button', { type: 'button', 'aria-label': `Edit ${item.key}`, onclick: () => edit(item.path) }, 'Edit')] : [],
+            ...canWrite ? [item.isText && h('button', {
+                type: 'button',
+                'aria-label': `Edit ${item.key}`,
+                onclick: () => edit(item.path, { page: data.path, key: item.extraKey }),
+            }, 'Edit')] : [],
         ],
     })));
 }

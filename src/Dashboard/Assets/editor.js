@@ -3,13 +3,15 @@ import { readLoaded, write } from './api.js';
 import { diff } from './diff.js';
 import { h, update } from './dom.js';
 import { child, text } from './format.js';
+import { instances, needsAttention, outcome } from './rollout.js';
+import { link } from './route.js';
 import { button, muted, toast } from './widgets.js';
 
-const readValue = path => readLoaded('value', { path });
+const readValue = (path, key) => readLoaded('value', key == null ? { path } : { path, item: key });
 
-const note = (tone, message) => h('p', { class: `note ${tone}` }, text(message, 1000));
+export const note = (tone, message) => h('p', { class: `note ${tone}` }, text(message, 1000));
 
-function openDialog(title, path, ...content) {
+export function openDialog(title, path, ...content) {
     const dialog = h('dialog', { 'aria-labelledby': 'dialog-title', onclose: () => dialog.remove() },
         h('h2', { id: 'dialog-title' }, title, ' ', h('code', null, text(path))), content);
     document.body.append(dialog);
@@ -17,31 +19,38 @@ function openDialog(title, path, ...content) {
     return dialog;
 }
 
-function finish(dialog, message) {
+/** Closes the dialog of a write. A rejection or a warning stays on the screen until the viewer closes it. */
+export function finish(dialog, message, { root, rollout, warning }) {
     dialog.close();
-    toast(message);
+    toast(rollout ? `${message} ${outcome(rollout)}` : message);
     dispatchEvent(new Event('written'));
+    if (!warning && !(rollout && needsAttention(rollout))) return;
+    const close = () => report.close();
+    const report = openDialog('Changed', root,
+        rollout && [h('p', null, outcome(rollout)), instances(rollout)], warning && note('warn', warning),
+        h('footer', null, h('a', { class: 'button', href: link('history', { path: root }), onclick: close }, 'History'), button('Close', close)));
 }
 
-export async function edit(path) {
+/** `page` is the path of the configuration page, if the edit starts there. `key` selects one of the keys in a znode of extra keys. */
+export async function edit(path, { page, key } = {}) {
     try {
-        const { value } = await readValue(path);
+        const { value } = await readValue(path, key);
         if (!value) toast('The znode no longer exists, or the dashboard may not read it.');
         else if (value.text == null) toast('The value is not text, so you cannot edit it here.');
-        else if (!document.querySelector('dialog')) new Editor(path, value);
+        else if (!document.querySelector('dialog')) new Editor(path, value, { page, key });
     } catch (error) {
         toast(error.message);
     }
 }
 
-/** Creates a znode under a parent. In a configuration key, a colon separates segments. */
-export const create = (parent, isKey) => new Editor(parent, null, isKey);
+/** Creates a znode under a parent, or a key on a configuration page. */
+export const create = (parent, isKey) => new Editor(parent, null, { page: isKey ? parent : null });
 
 export function remove(path, value, onDeleted) {
     const notes = h('div', { role: 'alert' });
     const confirm = () => write('delete', { path, version: value.version, created: value.created }).then(
-        () => {
-            finish(dialog, 'Deleted.');
+        reply => {
+            finish(dialog, 'Deleted.', reply);
             onDeleted();
         },
         error => update(notes, note('bad', error.message)));
@@ -57,13 +66,16 @@ export function remove(path, value, onDeleted) {
 class Editor {
     #path;
     #base;
-    #isKey;
+    #page;
+    #key;
+    #destination;
     #dialog;
     #timer;
     #latestCheck = 0;
     #isSaving = false;
     #name = h('input', { type: 'text', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off' });
     #text = h('textarea', { spellcheck: 'false', autocapitalize: 'off', dir: 'ltr' });
+    #message = h('input', { type: 'text', maxlength: 1000, autocomplete: 'off' });
     #form = h('div');
     #review = h('div', { hidden: true });
     #notes = h('div', { role: 'alert' });
@@ -71,18 +83,19 @@ class Editor {
     #untouched;
 
     /** `base` is the value that the edit starts from, or null for a new znode under `path`. */
-    constructor(path, base, isKey) {
-        [this.#path, this.#base, this.#isKey] = [path, base, isKey];
+    constructor(path, base, { page, key }) {
+        [this.#path, this.#base, this.#page, this.#key] = [path, base, page, key];
         this.#text.value = base?.text ?? '';
         this.#untouched = this.#text.value;
         this.#text.rows = Math.min(18, Math.max(4, this.#untouched.split('\n').length + 1));
-        if (!base) this.#form.append(h('label', null, isKey ? 'Key' : 'Name', this.#name));
+        if (!base) this.#form.append(h('label', null, page ? 'Key' : 'Name', this.#name));
         this.#form.append(h('label', null, 'Value', this.#text));
+        if (page) this.#form.append(h('label', null, 'Message for the history (optional)', this.#message));
         this.#form.oninput = () => {
             clearTimeout(this.#timer);
             this.#timer = setTimeout(() => this.#target() && this.#check(), 300);
         };
-        this.#dialog = openDialog(base ? 'Edit' : 'Add under', path, this.#form, this.#review, this.#notes, this.#footer);
+        this.#dialog = openDialog(base ? 'Edit' : 'Add under', key ?? path, this.#form, this.#review, this.#notes, this.#footer);
         this.#dialog.oncancel = event => {
             if (this.#text.value === this.#untouched) return;
             event.preventDefault();
@@ -93,7 +106,7 @@ class Editor {
 
     #target() {
         const name = this.#name.value.trim();
-        return this.#base ? this.#path : name && child(this.#path, this.#isKey ? name.replaceAll(':', '/') : name);
+        return this.#base ? this.#path : name && (this.#page ? this.#path : child(this.#path, name));
     }
 
     #change() {
@@ -101,7 +114,15 @@ class Editor {
         const original = this.#base?.text ?? '';
         const usesCrLf = original.includes('\r\n') && !/(?<!\r)\n/.test(original);
         const value = usesCrLf ? this.#text.value.replaceAll('\n', '\r\n') : this.#text.value;
-        return { path: this.#target(), text: value, version: this.#base?.version, created: this.#base?.created };
+        return {
+            path: this.#target(),
+            text: value,
+            version: this.#base?.version,
+            created: this.#base?.created,
+            page: this.#page,
+            key: this.#page && !this.#base ? this.#name.value.trim() : this.#key,
+            message: this.#message.value.trim() || null,
+        };
     }
 
     #show(isReview, ...buttons) {
@@ -121,20 +142,24 @@ class Editor {
         const check = ++this.#latestCheck;
         const result = await write('check', this.#change()).catch(error => ({ error: error.message, warnings: [] }));
         if (check !== this.#latestCheck) return false;
+        this.#destination = result.destination;
         update(this.#notes, result.error && note('bad', result.error), result.warnings.map(warning => note('warn', warning)));
         return !result.error;
     }
 
     async #startReview() {
         const change = this.#change();
-        if (!change.path) update(this.#notes, note('bad', `Enter a ${this.#isKey ? 'key' : 'name'}.`));
+        if (!change.path) update(this.#notes, note('bad', `Enter a ${this.#page ? 'key' : 'name'}.`));
         else if (change.text === this.#base?.text) update(this.#notes, note('warn', 'The value is unchanged.'));
         else if (await this.#check()) this.#showReview();
     }
 
     #showReview() {
         const change = this.#change();
-        const intro = this.#base ? 'Review the changes before you save them.' : ['This creates ', h('code', null, text(change.path)), '.'];
+        const code = value => h('code', null, text(value));
+        const intro = this.#base ? 'Review the changes before you save them.'
+            : this.#destination ? ['This adds ', code(this.#destination.key), ' for applications that load ', code(this.#destination.root), '.']
+            : ['This creates ', code(change.path), '.'];
         this.#review.replaceChildren(h('p', null, intro), diff(this.#base?.text, change.text));
         this.#show(true, button('Back', () => this.#showForm()), button('Save', () => this.#save(change), 'primary'));
         this.#review.lastChild.focus();
@@ -144,8 +169,8 @@ class Editor {
         if (this.#isSaving) return;
         this.#isSaving = true;
         try {
-            await write('save', change);
-            finish(this.#dialog, 'Saved.');
+            update(this.#notes, h('p', { class: 'busy' }, 'Saving'));
+            finish(this.#dialog, 'Saved.', await write('save', change));
         } catch (error) {
             const isRebased = error.status === 409 && this.#base && await this.#rebase();
             update(this.#notes, note('bad', error.message),
@@ -156,7 +181,7 @@ class Editor {
     }
 
     async #rebase() {
-        const latest = await readValue(this.#path).catch(() => null);
+        const latest = await readValue(this.#path, this.#key).catch(() => null);
         if (latest?.value?.text == null) return false;
         this.#base = latest.value;
         this.#showReview();

@@ -53,6 +53,10 @@ internal static class ValueCheck
         return warnings;
     }
 
+    /// <summary>Returns the keys of a value that is a JSON document, or null.</summary>
+    public static IReadOnlyDictionary<string, string?>? KeysOf(string text) =>
+        LooksLikeDocument(text) && Parse("/document", text) is { Error: null } document ? document.Values : null;
+
     private static IEnumerable<string> DocumentWarnings(IReadOnlyDictionary<string, string?> before, IReadOnlyDictionary<string, string?> after) =>
         from pair in after
         let type = LostType(before.GetValueOrDefault(pair.Key), pair.Value ?? "")

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -14,6 +15,21 @@ namespace Coordination.Dashboard;
 internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, string? Created, string User)
 {
     private const int MaxBodyBytes = 8 * 1024 * 1024;
+
+    /// <summary>The path of the configuration page on which the viewer made the change, or null.</summary>
+    public ZnodePath? Page { get; init; }
+
+    /// <summary>The configuration key, if the change is not to a whole znode.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The viewer's message for the history.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>The revision to roll back to. <see cref="Created"/> is then the zxid of the configuration that the viewer saw.</summary>
+    public long? Revision { get; init; }
+
+    /// <summary>Whether the viewer agreed to roll back across a gap.</summary>
+    public bool Force { get; init; }
 
     public static async Task<ZnodeChange> ReadAsync(HttpContext context)
     {
@@ -33,7 +49,16 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
                 Field("text")?.GetString(),
                 Field("version")?.GetInt32(),
                 Field("created")?.GetString(),
-                context.User.Identity?.Name ?? $"An anonymous user at {context.Connection.RemoteIpAddress}");
+                context.User.Identity?.Name ?? $"An anonymous user at {context.Connection.RemoteIpAddress}")
+            {
+                Page = Field("page") is { } page ? ViewRequest.ParsePath(page.GetString()) : (ZnodePath?)null,
+                Key = Field("key")?.GetString(),
+                Message = Field("message")?.GetString() is var message && message?.Length > ConfigurationWriter.MaxMessageLength
+                    ? throw new RefusalException(StatusCodes.Status400BadRequest, $"The message has more than {ConfigurationWriter.MaxMessageLength} characters.")
+                    : message,
+                Revision = Field("revision")?.GetInt64(),
+                Force = Field("force")?.GetBoolean() ?? false,
+            };
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
         {

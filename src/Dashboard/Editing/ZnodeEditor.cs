@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -8,10 +9,12 @@ namespace Coordination.Dashboard;
 
 /// <summary>Checks and applies writes. A write succeeds only if the znode is still as the viewer saw it.</summary>
 /// <param name="client">The client.</param>
+/// <param name="configurationPath">The root of znodes under it that belong to no known root.</param>
 /// <param name="validate">The application's own check.</param>
 /// <param name="logger">Records who changed what.</param>
 /// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
-internal sealed class ZnodeEditor(ICoordinationClient client, Func<ZnodePath, string, string?>? validate, ILogger logger, Action invalidate)
+internal sealed class ZnodeEditor(
+    ICoordinationClient client, ZnodePath configurationPath, Func<ZnodePath, string, string?>? validate, ILogger logger, Action invalidate)
 {
     private static readonly CreateOptions WithParents = new() { CreateParents = true, PersistentParents = true };
 
@@ -25,49 +28,83 @@ internal sealed class ZnodeEditor(ICoordinationClient client, Func<ZnodePath, st
         OutcomeUnknownException => new(
             StatusCodes.Status503ServiceUnavailable, "The connection was lost, and the write may have been applied. Check the current value."),
         ConnectionUnavailableException or SessionLostException => new(StatusCodes.Status503ServiceUnavailable, exception.Message),
+        { Code: ErrorCode.BadVersion } => Conflict(exception.Message),
+        { Code: ErrorCode.NoAuth } => new(StatusCodes.Status403Forbidden, exception.Message),
         _ => new(StatusCodes.Status422UnprocessableEntity, exception.Message),
     };
 
     public async Task<JsonObject> CheckAsync(ZnodeChange change, CancellationToken cancellationToken)
     {
         string text = TextOf(change);
+        if (change.Key is not null)
+        {
+            KeyEdit edit = await KeyEdit.PlanAsync(client, change, text, cancellationToken);
+            return new()
+            {
+                ["error"] = FindError(edit),
+                ["warnings"] = Warnings(edit.Plan.Before.Snapshot.Values.GetValueOrDefault(edit.Key), text),
+                ["destination"] = new JsonObject { ["key"] = edit.Key, ["root"] = edit.Target.Writer.Root.Value },
+            };
+        }
+
         string? before = change.Version is not null && await client.TryGetAsync(change.Path, cancellationToken) is { } znode
             ? StoredValue.From(znode.Data).Text
             : null;
-        return new()
-        {
-            ["error"] = FindError(change.Path, before, text),
-            ["warnings"] = ViewJson.List(ValueCheck.FindWarnings(before, text).Select(static warning => (JsonNode)warning)),
-        };
+        return new() { ["error"] = FindError(change.Path, before, text), ["warnings"] = Warnings(before, text) };
     }
 
     public Task<JsonObject> SaveAsync(ZnodeChange change, CancellationToken cancellationToken) =>
-        ApplyAsync(change, change.Version is null ? "created" : "changed", async () =>
-        {
-            string text = TextOf(change);
-            Znode? current = change.Version is null ? null : await ReadUnchangedAsync(change, cancellationToken);
-            var value = StoredValue.From(current?.Data ?? ReadOnlyMemory<byte>.Empty);
-            string? error = value.Text is null
-                ? "The current value is binary, so the dashboard does not replace it with text."
-                : FindError(change.Path, current is null ? null : value.Text, text);
-            if (error is not null)
-                throw new RefusalException(StatusCodes.Status422UnprocessableEntity, error);
+        ApplyAsync(() => change.Key is null ? SaveZnodeAsync(change, cancellationToken) : SaveKeyAsync(change, cancellationToken));
 
-            if (current is null)
-                await client.CreateAsync(change.Path, value.Encode(text), WithParents, cancellationToken);
-            else
-                await client.SetAsync(change.Path, value.Encode(text), current.Stat.Version, cancellationToken);
-        });
-
-    public Task<JsonObject> DeleteAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(change, "deleted", async () =>
+    public Task<JsonObject> DeleteAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
     {
         if (change.Version is null || change.Path.IsRoot)
             throw new RefusalException(StatusCodes.Status400BadRequest, "A delete needs a znode other than the root, and its version.");
 
+        Scope scope = await ReadScopeAsync(change, cancellationToken);
         Znode current = await ReadUnchangedAsync(change, cancellationToken);
+        if (scope is { Target: { } target, Stored: { } stored } && stored.Root != change.Path)
+            return await target.CommitAsync(stored.PlanDeleteZnode(change.Path), change.Message, () => Log(change, "deleted"), cancellationToken);
+
         if (!await client.DeleteAsync(change.Path, current.Stat.Version, cancellationToken: cancellationToken))
             throw new ZnodeNotFoundException(change.Path);
+        Log(change, "deleted");
+        return scope.Unrecorded();
     });
+
+    public Task<JsonObject> RollBackAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
+    {
+        long revision = change.Revision ?? throw new RefusalException(StatusCodes.Status400BadRequest, "The request has no revision.");
+        ConfigurationTarget target = await ConfigurationTarget.OfPageAsync(client, change.Path, change.User, cancellationToken);
+        ConfigurationPlan plan = await target.Writer.PlanRollbackAsync(revision, change.Force, cancellationToken);
+        if (ViewJson.Hex(plan.Before.Zxid) != change.Created)
+            throw Conflict("The configuration was changed after you opened this comparison. Nothing was written. Open it again.");
+        return await target.CommitAsync(plan, change.Message, () => Log(change with { Path = plan.Before.Root }, "rolled back"), cancellationToken);
+    });
+
+    public Task<JsonObject> PurgeAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
+    {
+        ConfigurationWriter writer = (await ConfigurationTarget.OfPageAsync(client, change.Path, change.User, cancellationToken)).Writer;
+        await writer.PurgeHistoryAsync(cancellationToken);
+        Log(change with { Path = writer.Root }, "purged the history of");
+        return [];
+    });
+
+    private static JsonArray Warnings(string? before, string after) =>
+        ViewJson.List(ValueCheck.FindWarnings(before, after).Select(static warning => (JsonNode)warning));
+
+    private static void Refuse(string? error)
+    {
+        if (error is not null)
+            throw new RefusalException(StatusCodes.Status422UnprocessableEntity, error);
+    }
+
+    /// <summary>Keys ignore case and paths do not, so several znodes can map to one key. Applications use only one of them.</summary>
+    private static string? FindDuplicate(ZnodeChange change, ConfigurationPlan plan) =>
+        plan.After.GetKey(change.Path) is { } key && plan.After.GetPaths(key) is { Count: > 1 } paths && paths.Contains(change.Path)
+        && (change.Version is null || paths[^1] != change.Path)
+            ? $"{paths.Last(path => path != change.Path)} holds the same key, and applications use only one of the two. Edit it instead, or delete it first."
+            : null;
 
     private static RefusalException Conflict(string message) => new(StatusCodes.Status409Conflict, message);
 
@@ -77,17 +114,79 @@ internal sealed class ZnodeEditor(ICoordinationClient client, Func<ZnodePath, st
     private string? FindError(ZnodePath path, string? before, string after) =>
         ValueCheck.FindError(path, before, after) ?? validate?.Invoke(path, after);
 
-    private async Task<JsonObject> ApplyAsync(ZnodeChange change, string action, Func<Task> write)
+    private string? FindError(KeyEdit edit) => FindError(edit.Path, before: null, edit.Text);
+
+    private void Log(ZnodeChange change, string action) => logger.ZnodeChanged(change.User, action, change.Path.Value);
+
+    private async Task<JsonObject> ApplyAsync(Func<Task<JsonObject>> write)
     {
         try
         {
-            await write();
-            logger.ZnodeChanged(change.User, action, change.Path.Value);
-            return [];
+            return await write();
         }
         finally
         {
             invalidate();
+        }
+    }
+
+    private async Task<JsonObject> SaveKeyAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        KeyEdit edit = await KeyEdit.PlanAsync(client, change, TextOf(change), cancellationToken);
+        if (change.Version is not null)
+            await ReadUnchangedAsync(change, cancellationToken);
+        Refuse(FindError(edit));
+
+        string action = edit.Plan.Before.Snapshot.Znodes.Any(znode => znode.Path == edit.Path) ? "changed" : "created";
+        return await edit.Target.CommitAsync(edit.Plan, change.Message, () => Log(change with { Path = edit.Path }, action), cancellationToken);
+    }
+
+    private async Task<JsonObject> SaveZnodeAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        string text = TextOf(change);
+        Scope scope = await ReadScopeAsync(change, cancellationToken);
+        Znode? current = change.Version is null ? null : await ReadUnchangedAsync(change, cancellationToken);
+        var value = StoredValue.From(current?.Data ?? ReadOnlyMemory<byte>.Empty);
+        Refuse(value.Text is null
+            ? "The current value is binary, so the dashboard does not replace it with text."
+            : FindError(change.Path, current is null ? null : value.Text, text));
+
+        string action = current is null ? "created" : "changed";
+        if (scope is { Target: { } target, Stored: { } stored })
+        {
+            if (current is null && await client.ExistsAsync(change.Path, cancellationToken) is not null)
+                throw new ZnodeExistsException(change.Path);
+
+            ConfigurationPlan plan = stored.PlanSetZnode(change.Path, value.Encode(text));
+            Refuse(FindDuplicate(change, plan));
+            return await target.CommitAsync(plan, change.Message, () => Log(change, action), cancellationToken);
+        }
+
+        if (current is null)
+            await client.CreateAsync(change.Path, value.Encode(text), WithParents, cancellationToken);
+        else
+            await client.SetAsync(change.Path, value.Encode(text), current.Stat.Version, cancellationToken);
+        Log(change, action);
+        return scope.Unrecorded();
+    }
+
+    /// <summary>Reads the configuration that a znode belongs to. Compare the znode with what the viewer saw only after this read.</summary>
+    private async Task<Scope> ReadScopeAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        ZnodePath root = change.Page ?? configurationPath;
+        ConfigurationTarget? target = null;
+        try
+        {
+            target = await ConfigurationTarget.FindAsync(client, change.Path, change.User, cancellationToken);
+            if (target is null && change.Path.IsAtOrBelow(root) && !ConfigurationTarget.IsReserved(change.Path))
+                target = await ConfigurationTarget.AtAsync(client, root, change.User, cancellationToken);
+            return target is not null && change.Path.IsAtOrBelow(target.Writer.Root)
+                ? new(target, await target.Writer.ReadAsync(cancellationToken))
+                : new();
+        }
+        catch (Exception e) when (e is AccessDeniedException or InvalidDataException or TimeoutException)
+        {
+            return new(Problem: e.Message, Root: target?.Writer.Root ?? root);
         }
     }
 
@@ -97,5 +196,15 @@ internal sealed class ZnodeEditor(ICoordinationClient client, Func<ZnodePath, st
         return current.Stat.Version == change.Version && ViewJson.Hex(current.Stat.Czxid) == change.Created
             ? current
             : throw new VersionMismatchException(change.Path);
+    }
+
+    /// <summary>The configuration of a znode, or why it cannot be read. Neither is set for a znode that is not configuration.</summary>
+    private sealed record Scope(ConfigurationTarget? Target = null, StoredConfiguration? Stored = null, string? Problem = null, ZnodePath Root = default)
+    {
+        public JsonObject Unrecorded() => Problem is null ? [] : new()
+        {
+            ["root"] = Root.Value,
+            ["warning"] = $"The change is not in the history, because the dashboard cannot read the whole configuration. {Problem}",
+        };
     }
 }

@@ -25,6 +25,8 @@ internal sealed class DashboardEndpoints(IServiceProvider services, Coordination
         group.MapPost("/api/check", Write(static (editor, change, token) => editor.CheckAsync(change, token)));
         group.MapPost("/api/save", Write(static (editor, change, token) => editor.SaveAsync(change, token)));
         group.MapPost("/api/delete", Write(static (editor, change, token) => editor.DeleteAsync(change, token)));
+        group.MapPost("/api/rollback", Write(static (editor, change, token) => editor.RollBackAsync(change, token)));
+        group.MapPost("/api/purge", Write(static (editor, change, token) => editor.PurgeAsync(change, token)));
     }
 
     private static async Task SendAsync(HttpContext context, Action<Utf8JsonWriter> write)

@@ -11,7 +11,8 @@ namespace Coordination.Dashboard;
 /// <param name="Filter">Text that the listed names must contain.</param>
 /// <param name="Page">The page of the list, starting at 1.</param>
 /// <param name="Search">The search to run.</param>
-internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, int Page, SearchTerms Search)
+/// <param name="Item">The revision or the extra key to show, or null.</param>
+internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, int Page, SearchTerms Search, string? Item)
 {
     public const int PageSize = 50;
 
@@ -24,7 +25,8 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
             Query("path") is { Length: > 0 } path ? ParsePath(path) : (ZnodePath?)null,
             Query("filter"),
             int.TryParse(Query("page"), NumberStyles.None, CultureInfo.InvariantCulture, out int page) ? page : 1,
-            new(Query("text"), Query("values") == "true", Query("run")));
+            new(Query("text"), Query("values") == "true", Query("run")),
+            request.Query.ContainsKey("item") ? Query("item") : null);
     }
 
     public static ZnodePath ParsePath(string? path) => ZnodePath.Violation(path) is { } reason

@@ -17,7 +17,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
     private readonly IdleCache<ChildList> _largeLists = new(work, MaxLargeLists);
 
     public async Task<JsonObject?> ValueAsync(ViewRequest request, CancellationToken cancellationToken) =>
-        new() { ["value"] = await ReadValueAsync(request.Path ?? ZnodePath.Root, cancellationToken) };
+        new() { ["value"] = await ReadValueAsync(request.Path ?? ZnodePath.Root, request.Item, cancellationToken) };
 
     public async Task<JsonObject?> ZnodeAsync(ViewRequest request, CancellationToken cancellationToken)
     {
@@ -28,7 +28,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
 
         view["isDenied"] = ZnodeReader.IsDenied(znode);
         view["stat"] = Describe(stat);
-        view["value"] = await ReadValueAsync(path, cancellationToken);
+        view["value"] = await ReadValueAsync(path, extraKey: null, cancellationToken);
         view["acl"] = await ReadAclAsync(path, cancellationToken);
 
         ChildList list = stat.NumChildren < LargeFamily ? new(reader, path) : _largeLists.GetOrAdd(path, _ => new(reader, path));
@@ -67,7 +67,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         ["children"] = stat.NumChildren,
     };
 
-    private async Task<JsonObject?> ReadValueAsync(ZnodePath path, CancellationToken cancellationToken)
+    private async Task<JsonObject?> ReadValueAsync(ZnodePath path, string? extraKey, CancellationToken cancellationToken)
     {
         try
         {
@@ -75,6 +75,13 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
                 return null;
 
             var value = StoredValue.From(znode.Data);
+            if (extraKey is not null)
+            {
+                if (KeyRow.ExtraKeysOf(znode) is not { } keys || !keys.TryGetValue(extraKey, out string? text))
+                    return null;
+                value = value with { Text = text ?? "" };
+            }
+
             return new()
             {
                 ["text"] = value.Text,

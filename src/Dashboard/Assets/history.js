@@ -1,0 +1,83 @@
+import { readLoaded, write } from './api.js';
+import { h, update } from './dom.js';
+import { finish, note, openDialog } from './editor.js';
+import { age, count, text } from './format.js';
+import { badge, breadcrumbs, button, empty, muted, table, title, toast } from './widgets.js';
+
+const kinds = { gap: 'Writes that are not recorded', start: 'Start of the history' };
+
+export const history = () => ({
+    source: 'history',
+    tab: 'configuration',
+    heading: () => title('History', 'The last 50 changes. A rollback is a new change.'),
+    render: (data, { canWrite }) => [
+        h('div', { class: 'bar', key: 'bar' }, breadcrumbs('configuration', data.path),
+            canWrite && data.revisions.length > 0 && button('Purge', () => purge(data.path), 'caution')),
+        data.revisions.length > 0
+            ? h('div', { class: 'card', key: 'revisions' }, revisions(data, canWrite))
+            : empty('No history', 'No change to ', h('code', null, text(data.path)), ' is recorded.'),
+    ],
+});
+
+function revisions(data, canWrite) {
+    const columns = [['Revision', 'w12'], ['Keys', 'w30'], ['Author and message'], ['Changed', 'number w15'], ['', 'number w12 action']];
+    return table('Revisions', columns, data.revisions.map((revision, i) => ({
+        key: revision.number,
+        cells: [
+            [h('span', { class: 'name' }, revision.number), i === 0 && [' ', badge('current', 'info')]],
+            revision.kind === 'change' ? keys(revision) : badge(revision.kind, revision.kind === 'gap' ? 'warn' : ''),
+            revision.kind === 'change'
+                ? [text(revision.author), revision.message && h('div', null, muted(text(revision.message, 1000)))]
+                : muted(kinds[revision.kind]),
+            age(revision.time, ' ago'),
+            i > 0 && h('button', {
+                type: 'button',
+                'aria-label': `Compare with revision ${revision.number}`,
+                onclick: () => compare(data.path, revision.number, canWrite),
+            }, 'Compare'),
+        ],
+    })));
+}
+
+const keys = revision => [
+    revision.keys.slice(0, 3).map(key => h('div', null, text(key))),
+    revision.keyCount > 3 && muted(`and ${revision.keyCount - 3} more`),
+    revision.keyCount === 0 && muted('none'),
+];
+
+/** Shows a dialog whose button sends one write. */
+function confirm(heading, path, content, action) {
+    const notes = h('div', { role: 'alert' });
+    const send = event => {
+        event.target.disabled = true;
+        write(action.name, action.body).then(reply => finish(dialog, action.done, reply), error => {
+            event.target.disabled = false;
+            update(notes, note('bad', error.message));
+        });
+    };
+    const cancel = button(action ? 'Cancel' : 'Close', () => dialog.close());
+    const dialog = openDialog(heading, path, content, notes, h('footer', null, cancel, action && button(action.label, send, 'danger')));
+    cancel.focus();
+}
+
+async function compare(path, revision, canWrite) {
+    const plan = await readLoaded('revision', { path, item: revision }).catch(error => toast(error.message));
+    if (!plan || document.querySelector('dialog')) return;
+    const line = (tag, sign, value) => value != null && h(tag, { 'data-sign': sign }, text(value, 500));
+    confirm(`Revision ${revision} of`, path, [
+        h('p', null, `A rollback to this revision changes ${count(plan.total, 'key')}.`),
+        plan.crossesGap && note('warn', 'Some later writes are not in the history. They can remain, or be overwritten.'),
+        plan.total > 0 && h('div', { class: 'diff', tabindex: 0, role: 'group', 'aria-label': 'Changes' },
+            plan.changes.map(change => [line('del', '-', change.before), line('ins', '+', change.after)]),
+            plan.total > plan.changes.length && h('div', { class: 'gap' }, count(plan.total - plan.changes.length, 'more key'))),
+    ], canWrite && plan.total > 0 && {
+        label: plan.crossesGap ? 'Roll back across the gap' : 'Roll back',
+        name: 'rollback',
+        body: { path, revision, created: plan.seen, force: plan.crossesGap },
+        done: 'Rolled back.',
+    });
+}
+
+const purge = path => confirm('Purge the history of', path,
+    h('p', null, 'This deletes all revisions with their old values. You cannot undo it.'),
+    { label: 'Purge history', name: 'purge', body: { path }, done: 'Purged.' });

@@ -1,0 +1,54 @@
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The configuration that a page or an edit concerns, with its writer.</summary>
+internal sealed class ConfigurationTarget(ICoordinationClient client, CoordinationConfigurationSource source, string user)
+{
+    /// <summary>How long a save waits for the instances. The configuration page shows later reports.</summary>
+    private static readonly TimeSpan RolloutWait = TimeSpan.FromSeconds(3);
+
+    public ConfigurationWriter Writer { get; } = new(client, source) { Author = user };
+
+    /// <summary>Whether a znode holds instance reports or history.</summary>
+    public static bool IsReserved(ZnodePath path) =>
+        path.Value.Contains("/:config-", StringComparison.Ordinal) && path.Value.Split('/').Any(static name => name is ":config-status" or ":config-history");
+
+    /// <summary>Finds the known root that contains a znode.</summary>
+    public static async Task<ConfigurationTarget?> FindAsync(ICoordinationClient client, ZnodePath path, string user, CancellationToken cancellationToken) =>
+        await ConfigurationLocator.FindSourceAsync(client, path, cancellationToken) is { } source ? new(client, source, user) : null;
+
+    /// <summary>Treats a path as a root.</summary>
+    public static async Task<ConfigurationTarget> AtAsync(ICoordinationClient client, ZnodePath root, string user, CancellationToken cancellationToken) =>
+        IsReserved(root)
+            ? throw new RefusalException(status: 400, $"{root} holds instance reports or history, and no configuration.")
+            : new(client, new() { Root = root.Value, Layout = await ConfigurationLocator.DetectLayoutAsync(client, root, cancellationToken) }, user);
+
+    /// <summary>Finds the configuration of a page. Without a known root, the page's own path is the root.</summary>
+    public static async Task<ConfigurationTarget> OfPageAsync(ICoordinationClient client, ZnodePath page, string user, CancellationToken cancellationToken) =>
+        await FindAsync(client, page, user, cancellationToken) ?? await AtAsync(client, page, user, cancellationToken);
+
+    /// <summary>Commits a plan and reports what the running instances did with it.</summary>
+    public async Task<JsonObject> CommitAsync(ConfigurationPlan plan, string? message, Action committed, CancellationToken cancellationToken)
+    {
+        ConfigurationRollout? rollout = null;
+        var status = new RootStatus(source.Root, []);
+        try
+        {
+            rollout = await ConfigurationRollout.BeginAsync(client, source.Root, timeProvider: null, cancellationToken);
+        }
+        catch (AccessDeniedException e)
+        {
+            status = status with { Problem = e.Message };
+        }
+
+        ConfigurationCommit commit = await Writer.CommitAsync(plan, message, cancellationToken);
+        committed();
+        if (rollout is not null)
+            status = await RootStatus.ReadAsync(source.Root, () => rollout.WaitAsync(RolloutWait, cancellationToken));
+        return new() { ["root"] = Writer.Root.Value, ["revision"] = commit.Revision, ["warning"] = commit.Warning, ["rollout"] = status.ToJson() };
+    }
+}

@@ -1,0 +1,60 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Microsoft.AspNetCore.Http;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The plan for a new key, or for a key that has no znode of its own.</summary>
+/// <param name="Target">The configuration.</param>
+/// <param name="Key">The key, relative to the configuration's root.</param>
+/// <param name="Plan">The plan.</param>
+internal sealed record KeyEdit(ConfigurationTarget Target, string Key, ConfigurationPlan Plan)
+{
+    /// <summary>The znode that will hold the key.</summary>
+    public ZnodePath Path { get; } = Plan.After.GetPaths(Key)[^1];
+
+    /// <summary>The text that this znode will have: the value, or a JSON document that contains it.</summary>
+    public string Text => StoredValue.From(Plan.After.Znodes.First(znode => znode.Path == Path).Data).Text ?? "";
+
+    /// <summary>The path of the change is the page for a new key, and the znode with the extra keys for an existing one.</summary>
+    public static async Task<KeyEdit> PlanAsync(ICoordinationClient client, ZnodeChange change, string text, CancellationToken cancellationToken)
+    {
+        (ConfigurationTarget target, string key) = change.Version is null || change.Path.IsRoot
+            ? await LocateNewAsync(client, change, cancellationToken)
+            : (await LocateExistingAsync(client, change, cancellationToken), change.Key!);
+        StoredConfiguration stored = await target.Writer.ReadAsync(cancellationToken);
+        if (change.Version is null && stored.Snapshot.GetPaths(key) is [.., var existing])
+            throw new RefusalException(StatusCodes.Status409Conflict, $"This key already exists, in {existing}. Keys ignore case. Edit it instead.");
+
+        try
+        {
+            return new(target, key, stored.PlanSet(key, text));
+        }
+        catch (ArgumentException e)
+        {
+            throw new RefusalException(StatusCodes.Status422UnprocessableEntity, e.Message, e);
+        }
+    }
+
+    private static async Task<ConfigurationTarget> LocateExistingAsync(ICoordinationClient client, ZnodeChange change, CancellationToken cancellationToken) =>
+        await ConfigurationTarget.FindAsync(client, change.Path, change.User, cancellationToken) is { } known && known.Writer.Root == change.Path.Parent
+            ? known
+            : await ConfigurationTarget.AtAsync(client, change.Path.Parent, change.User, cancellationToken);
+
+    /// <summary>The viewer types a key relative to the page, which can be above or under the root.</summary>
+    private static async Task<(ConfigurationTarget Target, string Key)> LocateNewAsync(
+        ICoordinationClient client, ZnodeChange change, CancellationToken cancellationToken)
+    {
+        const int MaxLevels = 100;
+        string[] names = change.Key!.Split(':', MaxLevels);
+        ZnodePath section = names[..^1].TakeWhile(static name => name.Length > 0 && !name.Contains('/') && ZnodePath.Violation("/" + name) is null)
+            .Aggregate(change.Path, static (path, name) => path / name);
+        ConfigurationTarget target = await ConfigurationTarget.FindAsync(client, section, change.User, cancellationToken)
+            ?? await ConfigurationTarget.AtAsync(client, change.Path, change.User, cancellationToken);
+        ZnodePath root = target.Writer.Root;
+        return (target, section.IsAtOrBelow(root) ? string.Join(':', Segments(change.Path).Concat(names).Skip(Segments(root).Length)) : change.Key);
+    }
+
+    private static string[] Segments(ZnodePath path) => path.Value.Split('/', StringSplitOptions.RemoveEmptyEntries);
+}

@@ -1,0 +1,48 @@
+using Coordination.Client;
+using Coordination.Dashboard.Tests;
+using Coordination.Testing;
+using Microsoft.Playwright;
+
+namespace Coordination.Browser.Tests.Dashboard;
+
+public sealed class RolloutTests(Chromium chromium)
+{
+    [Fact]
+    public async Task Save_shows_an_accepting_a_rejecting_and_a_disconnected_host_and_can_be_rolled_back()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/Prices/Vat", "19");
+        await using var hosts = new ThreeHosts(site.Server.ConnectionString);
+        await hosts.StartAsync(site.Client);
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration?path=/config/Prices");
+        IPage page = window.Page;
+        await window.ShowsAsync("3 applied", ".roots");
+
+        hosts.Link.BlackHole();
+        await window.Button("Edit Vat").ClickAsync();
+        await page.Locator("textarea").FillAsync("21%");
+        await page.GetByLabel("Message").FillAsync("<b>New rate</b>");
+        await window.Button("Review changes").ClickAsync();
+        await window.Button("Save").ClickAsync();
+
+        await window.ShowsAsync("Saved. 1 applied, 1 rejected, 1 unknown.", "#toast");
+        await window.ShowsAsync("Prices:Vat is not an Int32", "dialog[open] .bad");
+        await window.ShowsAsync("remote on", "dialog[open] .warn");
+        await window.ShowsAsync("1 applied1 rejected1 unknown", ".roots");
+
+        hosts.Link.Heal();
+        await page.Locator("dialog[open]").GetByRole(AriaRole.Link, new() { Name = "History" }).ClickAsync();
+        await window.ShowsAsync("<b>New rate</b>");
+        await page.SetViewportSizeAsync(360, 700);
+        await window.AssertFitsAsync();
+        await window.Button("Compare with revision 0").ClickAsync();
+        await window.ShowsAsync("Prices:Vat = 19", "dialog[open] ins");
+        await window.Button("Roll back").ClickAsync();
+        await window.ShowsAsync("Rolled back. 3 applied.", "#toast");
+        Assert.Equal("19", (await site.Client.TryGetAsync("/config/Prices/Vat"))!.ReadText());
+
+        await window.Button("Purge").ClickAsync();
+        await window.Button("Purge history").ClickAsync();
+        await window.ShowsAsync("No history");
+    }
+}
