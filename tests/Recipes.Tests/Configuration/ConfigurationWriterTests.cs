@@ -63,6 +63,25 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
+    public async Task History_follows_a_root_that_is_protected_later_and_a_secret_returns_with_its_own_ACL()
+    {
+        Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.SetAsync("Db:Password", "hunter2");
+        await writer.SetAsync("Db:Host", "db");
+        await Writer.SetAclAsync("/config", acl);
+        await Writer.SetAclAsync("/config/Db/Password", acl);
+        await writer.RemoveAsync("Db:Password");
+        await writer.SetAsync("Db:Password", "");
+        await writer.RemoveAsync("Db:Password");
+
+        await writer.CommitAsync(await writer.PlanRollbackAsync(2));
+
+        Assert.Equal(acl, (await Writer.GetAclAsync("/config/Db/Password")).Entries);
+        Assert.Equal(acl, (await Writer.GetAclAsync("/:config-history/%2Fconfig")).Entries);
+    }
+
+    [Fact]
     public async Task Revision_that_lost_an_old_value_is_not_restored()
     {
         var writer = new ConfigurationWriter(Writer, "/config");

@@ -58,6 +58,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         List<TransactionStep> steps = [];
         if (head.Stat is null && await client.ExistsAsync(head.Path.Parent, cancellationToken) is null)
             steps.Add(new(OpCode.Create, head.Path.Parent));
+        if (head.Stat is not null && acl is not null)
+            await RestrictAsync(head.Path, acl, cancellationToken);
 
         bool followsGap = head.HasGap(current);
         long number = (head.State?.Revision ?? 0) + (followsGap ? 2 : 1);
@@ -150,9 +152,9 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 if (part is not { Stat.Version: 0 } || ZnodeContent.TryDeserialize(root, part.Data) is not { } znodes)
                     throw Damaged(path);
 
-                // The oldest data and the newest ACL apply.
+                // The oldest data applies, with the last ACL that this znode had before it was deleted.
                 foreach ((ZnodePath znode, byte[]? data) in znodes)
-                    contents[znode] = new(data, contents.GetValueOrDefault(znode)?.Acl ?? (data is null ? null : acl));
+                    contents[znode] = new(data, data is null ? null : contents.GetValueOrDefault(znode)?.Acl ?? acl);
             }
         }
 
@@ -187,6 +189,16 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
     private static InvalidDataException Damaged(ZnodePath path) =>
         new($"The history at {path} is damaged. To start a new history, delete that znode with its children.");
+
+    /// <summary>A root is often protected only after its first import. Its history must not stay open to forged revisions.</summary>
+    private async Task RestrictAsync(ZnodePath directory, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
+    {
+        static bool IsOpen(IReadOnlyList<Acl> entries) =>
+            entries.Any(static entry => entry.Scheme == "world" && entry.Permissions.HasFlag(Permissions.Admin));
+
+        if (!IsOpen(acl) && IsOpen((await client.GetAclAsync(directory, cancellationToken)).Entries))
+            await client.SetAclAsync(directory, acl, expectedVersion: null, cancellationToken);
+    }
 
     private async Task<IReadOnlyList<string>> NamesAsync(ZnodePath path, CancellationToken cancellationToken)
     {

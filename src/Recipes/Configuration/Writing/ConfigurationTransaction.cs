@@ -68,7 +68,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             await ConfigurationWriter.BackOffAsync(attempt, cancellationToken);
             HistoryHead previous = current.Head;
             current = await writer.ReadAsync(cancellationToken);
-            bool isStuck = attempt >= MaxSends && current.Head == previous;
+            bool isStuck = attempt >= MaxSends && current.Head.Stat?.Mzxid == previous.Stat?.Mzxid;
             problem = current.Head.Problem?.Message ?? (isStuck ? $"{rejection.Path} is in the way. Purge the history." : null);
         }
 
