@@ -49,6 +49,16 @@ public sealed partial class CreateOrSetTests(OurFixture server) : IClassFixture<
     }
 
     [Fact]
+    public async Task Value_that_only_just_fits_in_a_request_gets_its_parents()
+    {
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static options => options.MaxRequestSize = 1024);
+
+        await client.CreateOrSetAsync(_root / "a/b", new byte[900], Cancellation);
+
+        Assert.Equal(900, (await client.ExistsAsync(_root / "a/b", Cancellation))?.DataLength);
+    }
+
+    [Fact]
     public void Reading_skips_compression_and_a_byte_order_mark()
     {
         var znode = new Znode("/a", ZnodeData.Gzip("\uFEFF{\"Cents\":7}"u8.ToArray()), default);

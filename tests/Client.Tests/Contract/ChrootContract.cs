@@ -39,6 +39,17 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
+    public async Task Value_and_its_missing_parents_are_created_in_one_transaction()
+    {
+        ZnodeStat created = await Inside.CreateOrSetAsync("/a/b/c", "1", Cancellation);
+        ZnodeStat deeper = await Inside.CreateOrSetAsync("/a/b/d/e", "1", Cancellation);
+
+        IReadOnlyList<Znode?> znodes = await Inside.GetManyAsync(["/a", "/a/b", "/a/b/c", "/a/b/d", "/a/b/d/e"], Cancellation);
+        Assert.Equal([created.Czxid, created.Czxid, created.Czxid, deeper.Czxid, deeper.Czxid], znodes.Select(static znode => znode!.Stat.Czxid));
+        Assert.Equal(znodes[2]!.Stat, created);
+    }
+
+    [Fact]
     public async Task Writes_to_the_root_succeed()
     {
         Assert.Equal(1, (await Inside.SetAsync("/", "a"u8.ToArray(), cancellationToken: Cancellation)).Version);
