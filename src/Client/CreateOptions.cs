@@ -48,6 +48,10 @@ public sealed record CreateOptions
     /// Gets a value indicating whether missing parents are created as persistent znodes, which the server never deletes by itself. This
     /// implies <see cref="CreateParents"/>. Parents that already exist keep their kind.
     /// </summary>
+    /// <remarks>
+    /// A <see cref="CreateKind.Persistent"/> znode is created in the same transaction as its parents, unless <see cref="TimeToLive"/>,
+    /// <see cref="SurviveLostReply"/> or <see cref="ListSiblings"/> is set, or the transaction would be too large.
+    /// </remarks>
     public bool PersistentParents { get; init; }
 
     /// <summary>

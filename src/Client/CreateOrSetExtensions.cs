@@ -6,8 +6,8 @@ namespace Coordination.Client;
 
 /// <summary>Extension methods that write a value in one call, whether or not its znode exists.</summary>
 /// <remarks>
-/// A missing znode and its missing parents are created as persistent znodes with the client's default ACL. If several clients write at the
-/// same time, every call succeeds and the last write wins.
+/// A missing znode and its missing parents are created in one transaction, as persistent znodes with the client's default ACL. If several
+/// clients write at the same time, every call succeeds and the last write wins.
 /// </remarks>
 public static class CreateOrSetExtensions
 {

@@ -74,7 +74,10 @@ internal sealed class ClientParts
                 throw Refusal.OfCreate(reply.Error, options, path, Operations.CreatesParentOf(path, options));
 
             // The server can reap a new container before its child is created. The next round creates it again.
-            await _parents.EnsureAsync(path.Parent, options, cancellationToken);
+            if (!AtomicCreate.Supports(options))
+                await _parents.EnsureAsync(path.Parent, options, cancellationToken);
+            else if (await AtomicCreate.TryAsync(Operations, path, data, options, cancellationToken) is { } created)
+                return created;
         }
     }
 }
