@@ -17,4 +17,19 @@ internal static class ConfigurationClient
         foreach (CoordinationCredential credential in source.Credentials)
             options.Credentials.Add(credential);
     });
+
+    /// <summary>Checks the settings without connecting. No later attempt can succeed with malformed ones, so nothing excuses them.</summary>
+    /// <param name="source">The source.</param>
+    /// <exception cref="InvalidOperationException">A setting is malformed.</exception>
+    public static void CheckSettings(CoordinationConfigurationSource source)
+    {
+        try
+        {
+            Create(source).Dispose();
+        }
+        catch (Exception e) when (e is ArgumentException or FormatException)
+        {
+            throw new InvalidOperationException($"Cannot load configuration from {source.Root}. {e.Message}", e);
+        }
+    }
 }

@@ -34,6 +34,9 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
     public bool HasRoot => Array.Exists(roots, _znodes.ContainsKey);
 
+    /// <summary>Whether there is nothing but roots without data.</summary>
+    public bool IsBare => _znodes.All(pair => pair.Value.Data.IsEmpty && roots.Contains(pair.Key));
+
     /// <summary>Why <see cref="Values"/> must not be used, or null.</summary>
     public InvalidDataException? Error => SubtreeSnapshot.SizeError(_znodes.Count, roots[0]) ?? _errors.Values.FirstOrDefault();
 
@@ -44,7 +47,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         ? null
         : $"The key that starts with '{InstanceReport.Clean(key[..40])}' has more than {MaxDepth} levels. Use a shorter key.";
 
-    public void Apply(SubtreeChanges changes)
+    public ZnodeChangeKind Apply(SubtreeChanges changes)
     {
         bool hadChildren = _childCounts.ContainsKey(roots[0]);
         HashSet<ZnodePath> affected = [];
@@ -54,14 +57,16 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
                 Store(deleted, znode: null, affected);
         }
 
+        bool isWritten = false;
         foreach ((ZnodePath path, Znode? znode) in changes.Znodes)
-            Store(path, znode, affected);
+            isWritten |= Store(path, znode, affected) && _znodes.ContainsKey(path);
 
         // Deleted znodes go first, so that a rename that changes only the case is not reported as a duplicate.
         foreach (ZnodePath path in affected.OrderBy(_znodes.ContainsKey))
             Update(path);
         if (layout == ConfigurationLayout.JsonDocument && !hadChildren && _childCounts.ContainsKey(roots[0]))
             warn($"The children of {roots[0]} are ignored by the JsonDocument layout. To read one value per znode, change Layout.");
+        return isWritten ? ZnodeChangeKind.Written : affected.Count > 0 ? ZnodeChangeKind.OnlyDeleted : ZnodeChangeKind.None;
     }
 
     /// <summary>The znodes that supply a key, in order of precedence.</summary>
@@ -90,7 +95,8 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
     private bool HoldsExtraKeys(ZnodePath path) => path.Name == ExtraKeysName && roots.Contains(path.Parent);
 
-    private void Store(ZnodePath path, Znode? znode, HashSet<ZnodePath> affected)
+    /// <returns>Whether the znode changed.</returns>
+    private bool Store(ZnodePath path, Znode? znode, HashSet<ZnodePath> affected)
     {
         // The client reports a missing chroot as a root with an empty stat.
         if (path.IsRoot && znode?.Stat == default(ZnodeStat))
@@ -98,7 +104,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
         Znode? before = _znodes.GetValueOrDefault(path);
         if (before is null ? znode is null : znode is not null && before.Data.Span.SequenceEqual(znode.Data.Span))
-            return;
+            return false;
 
         affected.Add(path);
         if (znode is null)
@@ -106,7 +112,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         else
             _znodes[path] = znode;
         if ((before is not null && znode is not null) || roots.Contains(path))
-            return;
+            return true;
 
         ZnodePath parent = path.Parent;
         int count = _childCounts.GetValueOrDefault(parent) + (znode is null ? -1 : 1);
@@ -118,6 +124,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         // An empty znode is a key only while it has no children.
         if (count <= 1 && !roots.Contains(parent) && _znodes.GetValueOrDefault(parent) is { Data.IsEmpty: true })
             affected.Add(parent);
+        return true;
     }
 
     private void Update(ZnodePath path)

@@ -12,8 +12,9 @@ namespace Coordination.Recipes;
 internal sealed class ConfigurationLoader(
     CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
 {
-    /// <summary>Writes to ever more znodes postpone a reload by at most this many delays.</summary>
+    /// <summary>Writes to ever more znodes postpone a reload by at most this many delays, or <see cref="LeastCap"/> if that is longer.</summary>
     private const int MaxDelays = 20;
+    private static readonly TimeSpan LeastCap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Channel<bool> _changed = SignalChannel.Create();
@@ -153,7 +154,8 @@ internal sealed class ConfigurationLoader(
         }
 
         // Only a change to another znode extends the wait, so a busy key cannot delay the others.
-        for (int i = 0; i < MaxDelays && _requests.IsEmpty; i++)
+        long start = source.Time.GetTimestamp();
+        for (int i = 0; (i < MaxDelays || source.Time.GetElapsedTime(start) < LeastCap) && _requests.IsEmpty; i++)
         {
             await DelayAsync(source.ReloadDelay, stop);
             if (!reader.CollectChanges())

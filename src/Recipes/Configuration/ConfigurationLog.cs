@@ -55,6 +55,8 @@ internal sealed partial class ConfigurationLog
 
     public void ListenerThrew(string root, Exception exception) => Write(l => LogListenerThrew(l, root, exception));
 
+    public void ReportFailed(string root, string path, Exception exception) => Write(l => LogReportFailed(l, root, path, exception));
+
     [LoggerMessage(3208, LogLevel.Warning, "The new configuration for {Options} is invalid. Keeping the last valid values. {Reason}")]
     public static partial void LogInvalidOptions(ILogger logger, string options, string reason, Exception exception);
 
@@ -110,6 +112,10 @@ internal sealed partial class ConfigurationLog
 
     [LoggerMessage(3204, LogLevel.Warning, "Cannot read or write the fallback file {File}. Check its path, permissions and content.")]
     private static partial void LogFallbackFailed(ILogger logger, string file, Exception exception);
+
+    [LoggerMessage(3209, LogLevel.Warning,
+        "Cannot report the rollout status of {Root}. The configuration still applies. Allow creating {Path}, or turn off ReportStatus.")]
+    private static partial void LogReportFailed(ILogger logger, string root, string path, Exception exception);
 
     [LoggerMessage(3205, LogLevel.Error,
         "A change listener threw after configuration under {Root} was reloaded. The new values apply, but it may have missed them.")]

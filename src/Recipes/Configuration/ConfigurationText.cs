@@ -45,6 +45,10 @@ internal static class ConfigurationText
         {
             return new Parser().Parse(text);
         }
+        catch (JsonException e) when (e.Message.StartsWith("The maximum configured depth", StringComparison.Ordinal))
+        {
+            throw new InvalidDataException($"The JSON in {znode.Path} is nested more than 64 levels deep.");
+        }
         catch (JsonException e)
         {
             // The parser's message can quote the rest of the document, including secrets.

@@ -12,6 +12,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private readonly ConfigurationChanges _changes;
     private readonly ConfigurationLoader _loader;
     private readonly FallbackFile? _fallback;
+    private readonly DeletionRun _deletions;
+    private readonly SourceProgress _progress;
 
     /// <summary>Held while values are replaced, announced and saved.</summary>
     private readonly Lock _gate = new();
@@ -20,7 +22,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private volatile ConfigurationValues? _accepted;
     private volatile Exception? _failure;
     private volatile bool _started;
+    private volatile StatusReporter? _reporter;
+    private ConfigurationValues? _saved;
     private bool _isUnsaved;
+    private bool _isRootLost;
+    private bool _hasListenerThrown;
 
     /// <summary>Whether the server or the fallback file supplied any key. The application can also set keys, which do not count.</summary>
     private bool _hasLoadedKeys;
@@ -32,6 +38,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         _root = source.Root;
         _keys = new(roots, source.Layout, problem => Log.Ignored(source.Root, problem));
         _changes = new(source.IsSecret);
+        _deletions = new(source.Time);
+        _progress = new(_root, roots);
         _loader = new(source, roots, this);
         _fallback = source.FallbackFile is { } file ? new(file, Log) : null;
     }
@@ -47,17 +55,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>Whether the values in effect may not be the server's, because the latest load failed or was rejected.</summary>
     public bool IsStale => _failure is not null;
 
-    /// <summary>Finds the providers of this type in a configuration, including chained configurations.</summary>
-    /// <param name="configuration">The configuration, if there is one.</param>
-    /// <returns>The providers.</returns>
-    public static IEnumerable<CoordinationConfigurationProvider> FindIn(IConfiguration? configuration) =>
-        (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider => provider switch
-        {
-            CoordinationConfigurationProvider found => [found],
-            ChainedConfigurationProvider chained => FindIn(chained.Configuration),
-            _ => [],
-        }) ?? [];
-
     /// <summary>Loads the current values. Blocks for at most the connect timeout.</summary>
     public override void Load()
     {
@@ -65,6 +62,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (Source is { UsesHostClient: true, HostClient: null } || _gate.IsHeldByCurrentThread)
             return;
 
+        if (!_started && Source is { UsesHostClient: false, ClientFactory: null })
+            ConfigurationClient.CheckSettings(Source);
         bool answered = _loader.Load();
         lock (_gate)
         {
@@ -74,9 +73,16 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
                 Fail(new TimeoutException(CauseOf(failure: null)));
             _started = true;
         }
+
+        Source.Host?.Adopt(this);
     }
 
-    public void Dispose() => _loader.Dispose();
+    public void Dispose()
+    {
+        Source.Providers.TryRemove(this, out _);
+        _loader.Dispose();
+        _reporter?.Dispose();
+    }
 
     public override string ToString() => $"{nameof(CoordinationConfigurationProvider)} for {_root}";
 
@@ -86,37 +92,68 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     {
         lock (_gate)
         {
-            _keys.Apply(changes);
+            _deletions.Record(_keys.Apply(changes), Values, _saved);
+            _progress.Advance(changes);
+            if (!_keys.HasRoot && _deletions.Before is { } before)
+                UndoDeletions(before.InEffect, before.Saved);
+
             ConfigurationValues next = _keys.Values;
             IEnumerable<string> candidates = ReferenceEquals(Values, _accepted)
                 ? _keys.Touched
                 : next.Keys.Keys.Union(Values.Keys.Keys, StringComparer.OrdinalIgnoreCase);
             string[] changed = [.. candidates.Where(key => Values.Differs(next, key))];
-            Exception? error = RootError();
-            error ??= _keys.Error ?? (changed.Length > 0 || !IsLoaded ? Source.ValidationError(next) : null);
-            if (error is not null)
-                Fail(error);
+            _isRootLost = IsRootLost();
+            if ((_isRootLost ? new ZnodeNotFoundException(_root) : (Exception?)_keys.Error) is { } error)
+                Fail(error, ConfigurationRejection.OfLoad(error), readFailed: false);
+            else if ((changed.Length > 0 || !IsLoaded) && Source.ValidationError(next) is { } invalid)
+                Fail(invalid, ConfigurationRejection.OfValidate(invalid.InnerException!), readFailed: false);
             else
                 Accept(next, changed);
         }
+
+        RefreshReport();
     }
 
-    /// <summary>Records and logs why the server's values are not in effect.</summary>
+    /// <summary>Records and logs why the server's values could not be read.</summary>
     /// <param name="exception">The cause.</param>
-    public void Fail(Exception exception)
+    public void Fail(Exception exception) => Fail(exception, ConfigurationRejection.OfLoad(exception), readFailed: true);
+
+    /// <summary>Starts reporting the rollout status, unless that has been done or is turned off.</summary>
+    /// <param name="application">The application's name.</param>
+    /// <param name="optionsRejection">Returns why the application's options reject the values in effect, or null.</param>
+    public void StartReporting(string application, Func<string?> optionsRejection)
     {
-        _failure = exception;
-        Log.Failed(_root.Value, exception);
+        if (_reporter is not null || Source is not { ReportStatus: true, HostClient: { } client })
+            return;
+
+        var reporter = new StatusReporter(client, Source, Log, Describe);
+        if (Interlocked.CompareExchange(ref _reporter, reporter, null) is null)
+            reporter.Start();
+
+        InstanceReport? Describe()
+        {
+            // A report would create a missing chroot, which would then look like a root whose values were all removed.
+            lock (_gate)
+            {
+                return _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(
+                    application, optionsRejection() ?? (_hasListenerThrown ? $"A change listener threw. {ConfigurationRejection.SeeLog}" : null));
+            }
+        }
     }
+
+    public void RefreshReport() => _reporter?.Wake();
 
     /// <summary>Replaces values that the application rejected at startup with those of the fallback file, or none if that is allowed.</summary>
     /// <param name="reason">Why the values were rejected.</param>
-    public void RejectFirstLoad(Exception reason)
+    /// <param name="rejection">The same without any value.</param>
+    public void RejectFirstLoad(Exception reason, string rejection)
     {
         lock (_gate)
         {
-            if (IsLoaded && TryStartWithout(CauseOf(reason)))
-                _failure = reason;
+            if (!IsLoaded || !TryStartWithout(CauseOf(reason)))
+                return;
+            _failure = reason;
+            _progress.Reject(rejection);
         }
     }
 
@@ -129,6 +166,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
                 return;
 
             (Values, _failure, _isUnsaved, _hasLoadedKeys) = (accepted, null, true, !accepted.Keys.IsEmpty);
+            _progress.Reject(reason: null);
             Log.Loaded(_root.Value, accepted.Keys.Count);
             NotifyListeners();
         }
@@ -139,11 +177,34 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     {
         lock (_gate)
         {
-            if (_fallback is null || !_isUnsaved || _accepted is not { } accepted || Source.CanSave?.Invoke() == false)
+            if (_fallback is null || !_isUnsaved || _accepted is not { } accepted || Source.Host?.CanSave == false)
                 return;
             _fallback.Write(accepted.Keys);
-            _isUnsaved = false;
+            (_saved, _isUnsaved) = (accepted.Keys.IsEmpty ? _saved : accepted, false);
         }
+    }
+
+    private void Fail(Exception exception, string? rejection, bool readFailed)
+    {
+        _failure = exception;
+        Log.Failed(_root.Value, exception);
+        if (rejection is not null)
+            _progress.Reject(rejection, readFailed);
+        RefreshReport();
+    }
+
+    /// <summary>The deletes turned out to be part of deleting the root. An optional source drops its values then, but not its file.</summary>
+    private void UndoDeletions(ConfigurationValues inEffect, ConfigurationValues? saved)
+    {
+        if (saved is not null && saved != _saved)
+            _fallback?.Write((_saved = saved).Keys);
+        _isUnsaved = false;
+        if (Source.Optional || inEffect == Values)
+            return;
+
+        Values = inEffect;
+        _hasLoadedKeys |= !inEffect.Keys.IsEmpty;
+        NotifyListeners();
     }
 
     private void Accept(ConfigurationValues next, string[] changed)
@@ -172,12 +233,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     /// <summary>
     /// The root of a required source disappears only by mistake or through data loss, so the values are kept. A source of the host can start
-    /// on an empty server, unless its fallback file shows that there used to be values.
+    /// on an empty server, unless its fallback file shows that there used to be values. A lost root stays lost while it is only an
+    /// empty parent.
     /// </summary>
-    private ZnodeNotFoundException? RootError() =>
-        _keys.HasRoot || Source.Optional || (Source.UsesHostClient && !_hasLoadedKeys && (_started || _fallback?.TryRead() is null))
-            ? null
-            : new ZnodeNotFoundException(_root);
+    private bool IsRootLost() => _keys.HasRoot
+        ? _isRootLost && _keys.IsBare
+        : !Source.Optional && !(Source.UsesHostClient && !_hasLoadedKeys && (_started || _fallback?.TryRead() is null));
 
     /// <param name="failure">The error, or null if the load timed out.</param>
     private string CauseOf(Exception? failure) => ConfigurationFailure.Cause(Source, failure, _loader.HasConnected);
@@ -211,12 +272,14 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>A value that cannot be bound makes a listener throw. The source must keep watching, or it would miss the correction.</summary>
     private void NotifyListeners()
     {
+        _hasListenerThrown = false;
         try
         {
             OnReload();
         }
         catch (Exception e)
         {
+            _hasListenerThrown = true;
             Log.ListenerThrew(_root.Value, e);
         }
     }

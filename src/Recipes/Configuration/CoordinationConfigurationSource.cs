@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 
@@ -61,7 +62,8 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <remarks>
     /// If <see langword="true"/> and the first load fails, for example because no server is reachable in time or the root does not exist,
     /// the source starts empty and loads the values later. Deleting the root removes the values. If <see langword="false"/>, a failed first
-    /// load throws unless <see cref="FallbackFile"/> supplies values, and deleting the root keeps the current values.
+    /// load throws unless <see cref="FallbackFile"/> supplies values, and deleting the root keeps the current values. A malformed
+    /// connection setting always throws.
     /// </remarks>
     public bool Optional { get; set; }
 
@@ -73,7 +75,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
 
     /// <summary>
     /// Gets or sets how long a reload waits for changes to further znodes, so that a burst of writes causes one reload. Repeated writes to
-    /// one znode do not extend the wait. The default is 250 milliseconds, or zero with <c>AddConfiguration</c>.
+    /// one znode do not extend the wait. The default is 250 milliseconds, or 20 milliseconds with <c>AddConfiguration</c>.
     /// </summary>
     public TimeSpan ReloadDelay { get; set; } = TimeSpan.FromMilliseconds(250);
 
@@ -84,9 +86,17 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// Gets or sets the path of a file that stores the last known values. The file is used when the values cannot be loaded at startup.
     /// </summary>
     /// <remarks>
-    /// Only the file's owner can read it. An empty configuration never overwrites it; to discard the stored values, delete the file.
+    /// Only the owner can read a new file, and an existing file keeps its mode. Several processes can share the file. An empty
+    /// configuration never overwrites it; to discard the stored values, delete the file.
     /// </remarks>
     public string? FallbackFile { get; set; }
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether the source reports which changes it has applied or rejected. The default is
+    /// <see langword="true"/>. Only a source that was added with <c>AddConfiguration</c> reports.
+    /// </summary>
+    /// <remarks>The report is one ephemeral znode under <c>/:config-status</c>. Read it with <see cref="ConfigurationRollout"/>.</remarks>
+    public bool ReportStatus { get; set; } = true;
 
     /// <summary>Gets the credentials that the source's client authenticates with.</summary>
     public IList<CoordinationCredential> Credentials { get; } = [];
@@ -109,8 +119,11 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>The host's client, once the host is built. The source does not dispose it.</summary>
     internal ICoordinationClient? HostClient { get; set; }
 
-    /// <summary>Whether the application accepts the current values, so that they can go into the fallback file.</summary>
-    internal Func<bool>? CanSave { get; set; }
+    /// <summary>The host that uses the source, once it is built.</summary>
+    internal HostConfiguration? Host { get; set; }
+
+    /// <summary>The providers that are not disposed, as keys. Another provider can wrap them, so the configuration may not list them.</summary>
+    internal ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
 
     /// <summary>The clock of timeouts and delays. It is not the host's clock, because a frozen one would stop every reload.</summary>
     internal TimeProvider Time { get; set; } = TimeProvider.System;
@@ -122,7 +135,9 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
             throw new InvalidOperationException("ReloadDelay must not be negative, and ConnectTimeout must be positive.");
         if (ReloadDelay.Days > 0 || ConnectTimeout.Days > 0)
             throw new InvalidOperationException("ReloadDelay and ConnectTimeout must be shorter than a day. Write 5 seconds as \"00:00:05\".");
-        return new CoordinationConfigurationProvider(this);
+        var provider = new CoordinationConfigurationProvider(this);
+        Providers[provider] = true;
+        return provider;
     }
 
     /// <summary>Why <see cref="Validate"/> rejects the values, or null if it accepts them.</summary>

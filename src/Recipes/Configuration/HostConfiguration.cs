@@ -7,22 +7,43 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
 
 /// <summary>Connects the host's configuration sources and live options to its services, and reports their health.</summary>
 /// <param name="services">The container.</param>
-internal sealed class HostConfiguration(IServiceProvider services) : IHealthCheck
+internal sealed class HostConfiguration(IServiceProvider services) : IHealthCheck, IDisposable
 {
     private const string HealthCheckName = "coordination-configuration";
 
+    private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
+    private readonly ILogger _logger = services.RecipesLog();
     private volatile bool _isLoaded;
+    private IDisposable? _changes;
+
+    /// <summary>Whether the application accepts the current values, so that they can go into a fallback file.</summary>
+    public bool CanSave => _isLoaded && FirstError() is null;
 
     /// <summary>Resolved only after the first load, because the services that configure options may read the configuration.</summary>
     private IEnumerable<ILiveOptions> AllOptions => services.GetServices<ILiveOptions>();
 
+    /// <summary>The sources of <c>AddConfiguration</c>. They come from the container, because another provider can hide theirs.</summary>
+    private IEnumerable<CoordinationConfigurationSource> Sources => services.GetServices<Registration>().Select(static added => added.Source);
+
     private IEnumerable<CoordinationConfigurationProvider> Providers =>
-        CoordinationConfigurationProvider.FindIn(services.GetService<IConfiguration>());
+        Sources.SelectMany(static source => source.Providers.Keys).Union(FindIn(services.GetService<IConfiguration>()));
+
+    /// <summary>Finds the providers that a configuration lists, including those of chained configurations.</summary>
+    /// <param name="configuration">The configuration, if there is one.</param>
+    /// <returns>The providers.</returns>
+    public static IEnumerable<CoordinationConfigurationProvider> FindIn(IConfiguration? configuration) =>
+        (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider => provider switch
+        {
+            CoordinationConfigurationProvider found => [found],
+            ChainedConfigurationProvider chained => FindIn(chained.Configuration),
+            _ => [],
+        }) ?? [];
 
     /// <summary>Registers the service and its health check once.</summary>
     /// <param name="services">The service collection.</param>
@@ -45,6 +66,19 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }
     }
 
+    /// <summary>Connects a provider to the host's log and starts its reports. It can be called again.</summary>
+    /// <param name="provider">A provider that has loaded.</param>
+    public void Adopt(CoordinationConfigurationProvider provider)
+    {
+        if (!_isLoaded)
+            return;
+
+        provider.Log.Attach(_logger);
+        provider.StartReporting(provider.Source.ApplicationName ?? _application, () => RejectionOf(provider));
+    }
+
+    public void Dispose() => _changes?.Dispose();
+
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         // The reasons can quote values, so they appear only in the log.
@@ -59,6 +93,12 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             ? HealthCheckResult.Healthy("The configuration is loaded and valid.")
             : HealthCheckResult.Degraded($"{string.Join(' ', problems)} See the log for the reason."));
     }
+
+    private static string? FirstRejection(IEnumerable<ILiveOptions> all) =>
+        all.Select(static options => options.Rejection()).FirstOrDefault(static rejection => rejection is not null);
+
+    private static bool Supplies(CoordinationConfigurationProvider provider, ILiveOptions options) => options.Sections.Any(section =>
+        section.Length == 0 || provider.Values.Keys.ContainsKey(section) || provider.Values.ChildrenOf(section).Any());
 
     [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Building a host is synchronous.")]
     private static object LoadAndCreateHost(IServiceProvider provider, Func<IServiceProvider, object> createHost)
@@ -79,20 +119,18 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     private void Load()
     {
+        foreach (CoordinationConfigurationSource source in Sources)
+            Connect(source);
+
         CoordinationConfigurationProvider[] all = [.. Providers];
         CoordinationConfigurationProvider[] waiting = [.. all.Where(static provider => provider.Source.UsesHostClient)];
-        ILogger logger = services.RecipesLog();
         foreach (CoordinationConfigurationProvider provider in all)
         {
-            provider.Log.Attach(logger);
-            provider.Source.CanSave = () => _isLoaded && FirstError() is null;
+            provider.Log.Attach(_logger);
+            provider.Source.Host = this;
         }
 
-        foreach (CoordinationConfigurationProvider provider in waiting)
-        {
-            Connect(provider.Source);
-            provider.Load();
-        }
+        Array.ForEach(waiting, static provider => provider.Load());
 
         // A process that starts while a value is invalid has no last valid object. The fallback file takes its place.
         List<CoordinationConfigurationProvider> rejected = [];
@@ -100,7 +138,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         {
             if (FirstError() is not { } reason)
                 break;
-            provider.RejectFirstLoad(reason);
+            provider.RejectFirstLoad(reason, FirstRejection(AllOptions) ?? ConfigurationRejection.SeeLog);
             rejected.Add(provider);
         }
 
@@ -112,12 +150,29 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         {
             provider.RestoreFirstLoad();
             if (FirstError() is { } reason)
-                provider.RejectFirstLoad(reason);
+                provider.RejectFirstLoad(reason, FirstRejection(AllOptions) ?? ConfigurationRejection.SeeLog);
         }
 
         _isLoaded = true;
         Array.ForEach(all, static provider => provider.Save());
+
+        // A change in any source can make the options valid or invalid.
+        if (services.GetService<IConfiguration>() is { } configuration)
+        {
+            CoordinationConfigurationSource[] sources = [.. Sources];
+            _changes = ChangeToken.OnChange(configuration.GetReloadToken, () =>
+            {
+                foreach (CoordinationConfigurationProvider provider in sources.SelectMany(static source => source.Providers.Keys))
+                    provider.RefreshReport();
+            });
+        }
+
+        Array.ForEach(waiting, Adopt);
     }
+
+    /// <summary>Invalid options count against the sources that supply their section, or against all if none does.</summary>
+    private string? RejectionOf(CoordinationConfigurationProvider provider) => FirstRejection(
+        AllOptions.Where(options => Supplies(provider, options) || !Providers.Any(other => Supplies(other, options))));
 
     private InvalidOperationException? FirstError() => AllOptions
         .Select(static options => options.Check() is { } error
@@ -128,6 +183,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private void Connect(CoordinationConfigurationSource source)
     {
         object? key = source.HostClientKey;
+        source.Host = this;
         source.HostClient = key is null
             ? services.GetRequiredService<ICoordinationClient>()
             : services.GetRequiredKeyedService<ICoordinationClient>(key);
@@ -139,4 +195,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         ((key is null ? null : services.GetKeyedService<ICoordinationEndpoint>(key)) ?? services.GetService<ICoordinationEndpoint>())
             ?.EnsureStarted();
     }
+
+    /// <summary>One call of <c>AddConfiguration</c>.</summary>
+    internal sealed record Registration(CoordinationConfigurationSource Source);
 }

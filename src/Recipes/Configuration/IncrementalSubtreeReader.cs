@@ -118,13 +118,10 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
     private void Store(ZnodePath[] paths, IReadOnlyList<Znode?> znodes)
     {
         for (int i = 0; i < paths.Length; i++)
-        {
             _read[paths[i]] = znodes[i];
 
-            // Only the parent's stat has the zxid of a delete.
-            if (znodes[i] is null && !roots.Contains(paths[i]))
-                _pending.Add(paths[i].Parent);
-        }
+        // Only the parent's stat has the zxid of a delete.
+        _pending.UnionWith(paths.Where((path, i) => znodes[i] is null && !roots.Contains(path)).Select(static path => path.Parent).Except(paths));
     }
 
     private async Task<ZnodePath[]> ListAsync(ZnodePath parent, CancellationToken cancellationToken)

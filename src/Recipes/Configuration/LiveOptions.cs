@@ -5,37 +5,79 @@ using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
 
-/// <summary>The state of one options type that <c>AddLiveOptions</c> registered.</summary>
+/// <summary>The state of one options instance that <c>AddLiveOptions</c> registered.</summary>
 internal interface ILiveOptions
 {
-    /// <summary>The name of the options type.</summary>
+    /// <summary>The name of the options type, followed by the name of the instance if it has one.</summary>
     string Name { get; }
+
+    /// <summary>The paths of the sections that the instance is bound to.</summary>
+    IEnumerable<string> Sections { get; }
 
     /// <summary>Binds the current configuration, if it has changed.</summary>
     /// <returns>Why it is invalid, or null if it is valid.</returns>
     Exception? Check();
+
+    /// <summary>Like <see cref="Check"/>, but returns a reason that contains no value.</summary>
+    string? Rejection();
 }
 
-/// <summary>An options factory that binds the default instance once per change and keeps the last valid object.</summary>
+/// <summary>One call of <c>AddLiveOptions</c>.</summary>
+internal sealed record LiveOptionsBinding(Type Type, string Name, string Section);
+
+/// <summary>Passes each name that <c>AddLiveOptions</c> registered to its <see cref="LiveOptions{TOptions}"/>.</summary>
 /// <typeparam name="TOptions">The options.</typeparam>
-internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
-    ConsistentOptionsFactory<TOptions> factory, IEnumerable<IOptionsChangeTokenSource<TOptions>> sources, ILogger logger)
-    : IOptionsFactory<TOptions>, ILiveOptions
+internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>
+    : IOptionsFactory<TOptions>
     where TOptions : class
 {
-    private readonly IOptionsChangeTokenSource<TOptions>[] _sources = [.. sources.Where(static source => string.IsNullOrEmpty(source.Name))];
+    private readonly ConsistentOptionsFactory<TOptions> _factory;
+
+    public LiveOptionsFactory(
+        IEnumerable<LiveOptionsBinding> bindings,
+        IEnumerable<IConfigureOptions<TOptions>> setups,
+        IEnumerable<IPostConfigureOptions<TOptions>> postConfigures,
+        IEnumerable<IValidateOptions<TOptions>> validations,
+        IEnumerable<IOptionsChangeTokenSource<TOptions>> sources,
+        ILogger logger)
+    {
+        _factory = new(setups, postConfigures, validations);
+        string[] messages = [.. validations.OfType<ValidateOptions<TOptions>>().Select(static validation => validation.FailureMessage)];
+        Instances = bindings.Where(static binding => binding.Type == typeof(TOptions))
+            .GroupBy(static binding => binding.Name, static binding => binding.Section, StringComparer.Ordinal)
+            .ToDictionary(
+                static named => named.Key,
+                named => new LiveOptions<TOptions>(named.Key, _factory, sources, messages, logger) { Sections = named },
+                StringComparer.Ordinal);
+    }
+
+    public Dictionary<string, LiveOptions<TOptions>> Instances { get; }
+
+    public TOptions Create(string name) => Instances.TryGetValue(name, out LiveOptions<TOptions>? live) ? live.Get() : _factory.Create(name);
+}
+
+/// <summary>Binds one options instance once per change and keeps the last valid object.</summary>
+/// <typeparam name="TOptions">The options.</typeparam>
+internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
+    string name,
+    ConsistentOptionsFactory<TOptions> factory,
+    IEnumerable<IOptionsChangeTokenSource<TOptions>> sources,
+    string[] fixedMessages,
+    ILogger logger) : ILiveOptions
+    where TOptions : class
+{
+    private readonly IOptionsChangeTokenSource<TOptions>[] _sources = [.. sources.Where(source => (source.Name ?? Options.DefaultName) == name)];
     private readonly Lock _gate = new();
     private IChangeToken[] _tokens = [];
     private TOptions? _lastValid;
     private Exception? _error;
 
-    public string Name => typeof(TOptions).Name;
+    public string Name => name.Length == 0 ? typeof(TOptions).Name : $"{typeof(TOptions).Name} '{name}'";
 
-    public TOptions Create(string name)
+    public required IEnumerable<string> Sections { get; init; }
+
+    public TOptions Get()
     {
-        if (name != Options.DefaultName)
-            return factory.Create(name);
-
         lock (_gate)
         {
             Check();
@@ -56,12 +98,12 @@ internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccesse
             _tokens = [.. _sources.Select(static source => source.GetChangeToken())];
             try
             {
-                _lastValid = factory.Create(Options.DefaultName);
+                _lastValid = factory.Create(name);
                 _error = null;
             }
             catch (Exception thrown)
             {
-                Exception e = WithoutValue(thrown);
+                Exception e = ConfigurationRejection.WithoutValue(thrown);
                 if (_lastValid is not null && e.Message != _error?.Message)
                     ConfigurationLog.LogInvalidOptions(logger, Name, e.Message, e);
                 _error = e;
@@ -71,13 +113,5 @@ internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccesse
         }
     }
 
-    // The binder quotes a value that it cannot convert, and so does the inner exception. The value may be a secret.
-    private static Exception WithoutValue(Exception error)
-    {
-        const string Start = "Failed to convert configuration value";
-        int key = error.Message.LastIndexOf(" at '", StringComparison.Ordinal);
-        return error.Message.StartsWith(Start, StringComparison.Ordinal) && key >= Start.Length
-            ? new InvalidOperationException(Start + error.Message[key..])
-            : error;
-    }
+    public string? Rejection() => Check() is { } error ? ConfigurationRejection.OfOptions(Name, error, fixedMessages) : null;
 }

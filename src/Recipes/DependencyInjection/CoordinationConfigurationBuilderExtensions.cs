@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Recipes;
 using Microsoft.Extensions.Configuration;
@@ -23,7 +24,7 @@ public static class CoordinationConfigurationBuilderExtensions
     /// <summary>Adds a znode subtree to the application's configuration. The source uses this client's settings and session.</summary>
     /// <remarks>
     /// The values are loaded when the host is built, so they are not available before <c>Build()</c>. If the root does not exist yet, the
-    /// application starts without values and logs a warning. <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to zero.
+    /// application starts without values and logs a warning. <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 20 ms.
     /// </remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="path">The path of the subtree to read.</param>
@@ -49,7 +50,7 @@ public static class CoordinationConfigurationBuilderExtensions
         var source = new CoordinationConfigurationSource
         {
             Root = path,
-            ReloadDelay = TimeSpan.Zero,
+            ReloadDelay = TimeSpan.FromMilliseconds(20),
             UsesHostClient = true,
             HostClientKey = builder.ServiceKey,
         };
@@ -62,6 +63,7 @@ public static class CoordinationConfigurationBuilderExtensions
         }
 
         configuration.Add(source);
+        builder.Services.AddSingleton(new HostConfiguration.Registration(source));
         HostConfiguration.AddTo(builder.Services);
         return builder;
     }
@@ -83,12 +85,25 @@ public static class CoordinationConfigurationBuilderExtensions
     [RequiresUnreferencedCode(UsesReflection)]
     public static ICoordinationBuilder AddLiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
         this ICoordinationBuilder builder, string section)
+        where TOptions : class => builder.AddLiveOptions<TOptions>(Options.Options.DefaultName, section);
+
+    /// <summary>
+    /// Registers named live options like <see cref="AddLiveOptions{TOptions}(ICoordinationBuilder, string)"/>. Read them with
+    /// <see cref="IOptionsMonitor{TOptions}.Get"/>, or inject <see cref="IObservable{T}"/> with the name as its service key.
+    /// </summary>
+    /// <typeparam name="TOptions">The options type.</typeparam>
+    /// <param name="builder">The builder to add to.</param>
+    /// <param name="name">The name of the options instance.</param>
+    /// <param name="section">The path of the configuration section, or an empty string for the whole configuration.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    [RequiresDynamicCode(UsesReflection)]
+    [RequiresUnreferencedCode(UsesReflection)]
+    public static ICoordinationBuilder AddLiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
+        this ICoordinationBuilder builder, string name, string section)
         where TOptions : class
     {
-        // A method group, because the binding source generator rejects a call with an open generic type.
-        Action<IConfiguration, object?> bind = ConfigurationBinder.Bind;
-        builder.AddLiveOptions<TOptions>(section, bind);
-        builder.Services.AddOptions<TOptions>().ValidateDataAnnotations();
+        Register<TOptions>(builder, name, section, static (values, options) => StrictBinder.Bind(values, options, custom: null))
+            .ValidateDataAnnotations();
         return builder;
     }
 
@@ -103,32 +118,71 @@ public static class CoordinationConfigurationBuilderExtensions
     /// <returns>The same builder, so that calls can be chained.</returns>
     public static ICoordinationBuilder AddLiveOptions<[DynamicallyAccessedMembers(Members)] TOptions>(
         this ICoordinationBuilder builder, string section, Action<IConfiguration, TOptions> bind)
+        where TOptions : class => builder.AddLiveOptions(Options.Options.DefaultName, section, bind);
+
+    /// <summary>Registers named live options that are bound with a delegate. Use this overload with trimming and Native AOT.</summary>
+    /// <typeparam name="TOptions">The options type.</typeparam>
+    /// <param name="builder">The builder to add to.</param>
+    /// <param name="name">The name of the options instance.</param>
+    /// <param name="section">The path of the configuration section, or an empty string for the whole configuration.</param>
+    /// <param name="bind">A delegate that fills the options from the section, such as <c>(values, options) => values.Bind(options)</c>.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    public static ICoordinationBuilder AddLiveOptions<[DynamicallyAccessedMembers(Members)] TOptions>(
+        this ICoordinationBuilder builder, string name, string section, Action<IConfiguration, TOptions> bind)
         where TOptions : class
     {
-        ArgumentNullException.ThrowIfNull(section);
         ArgumentNullException.ThrowIfNull(bind);
+        Register<TOptions>(builder, name, section, (values, options) => BindWith(bind, values, options));
+        return builder;
+    }
+
+    /// <summary>The delegate may call the reflection binder. With Native AOT, it calls the generated one, which drops no element.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The check applies only if the delegate binds like reflection.")]
+    private static void BindWith<TOptions>(Action<IConfiguration, TOptions> bind, IConfiguration values, TOptions options)
+        where TOptions : class
+    {
+        if (RuntimeFeature.IsDynamicCodeSupported)
+            StrictBinder.Bind(values, options, bind);
+        else
+            bind(values, options);
+    }
+
+    private static OptionsBuilder<TOptions> Register<[DynamicallyAccessedMembers(Members)] TOptions>(
+        ICoordinationBuilder builder, string name, string section, Action<IConfiguration, TOptions> bind)
+        where TOptions : class
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(section);
         builder.AddRecipes();
         IServiceCollection services = builder.Services;
         HostConfiguration.AddTo(services);
-        services.AddOptions<TOptions>()
-            .Configure<IConfiguration>((options, root) => bind(SectionOf(root, section), options))
-            .ValidateOnStart();
-        if (services.Any(static service => service.ServiceType == typeof(LiveOptions<TOptions>)))
-            return builder;
-
-        services.AddSingleton<IOptionsChangeTokenSource<TOptions>>(
-            static s => new ConfigurationChangeTokenSource<TOptions>(s.GetRequiredService<IConfiguration>()));
-        services.AddSingleton(static s => new LiveOptions<TOptions>(
-            new(
+        LiveOptionsBinding[] earlier = [.. services.Where(static service => !service.IsKeyedService)
+            .Select(static service => service.ImplementationInstance).OfType<LiveOptionsBinding>().Where(static b => b.Type == typeof(TOptions))];
+        services.AddSingleton(new LiveOptionsBinding(typeof(TOptions), name, section));
+        if (earlier.Length == 0)
+        {
+            services.AddSingleton(static s => new LiveOptionsFactory<TOptions>(
+                s.GetServices<LiveOptionsBinding>(),
                 s.GetServices<IConfigureOptions<TOptions>>(),
                 s.GetServices<IPostConfigureOptions<TOptions>>(),
-                s.GetServices<IValidateOptions<TOptions>>()),
-            s.GetServices<IOptionsChangeTokenSource<TOptions>>(),
-            s.RecipesLog()));
-        services.AddSingleton<ILiveOptions>(static s => s.GetRequiredService<LiveOptions<TOptions>>());
-        services.AddSingleton<IOptionsFactory<TOptions>>(static s => s.GetRequiredService<LiveOptions<TOptions>>());
-        services.TryAddSingleton(static s => s.GetRequiredService<IOptionsMonitor<TOptions>>().Observe(logger: s.RecipesLog()));
-        return builder;
+                s.GetServices<IValidateOptions<TOptions>>(),
+                s.GetServices<IOptionsChangeTokenSource<TOptions>>(),
+                s.RecipesLog()));
+            services.AddSingleton<IOptionsFactory<TOptions>>(static s => s.GetRequiredService<LiveOptionsFactory<TOptions>>());
+        }
+
+        if (!Array.Exists(earlier, binding => binding.Name == name))
+        {
+            services.AddSingleton<IOptionsChangeTokenSource<TOptions>>(
+                s => new ConfigurationChangeTokenSource<TOptions>(name, s.GetRequiredService<IConfiguration>()));
+            services.AddSingleton<ILiveOptions>(s => s.GetRequiredService<LiveOptionsFactory<TOptions>>().Instances[name]);
+            services.TryAddKeyedSingleton(
+                name.Length == 0 ? null : name, (s, _) => s.GetRequiredService<IOptionsMonitor<TOptions>>().Observe(name, logger: s.RecipesLog()));
+        }
+
+        return services.AddOptions<TOptions>(name)
+            .Configure<IConfiguration>((options, root) => bind(SectionOf(root, section), options))
+            .ValidateOnStart();
     }
 
     /// <summary>The binder would skip a section that is a single value, and the options would silently have their defaults.</summary>
@@ -140,7 +194,7 @@ public static class CoordinationConfigurationBuilderExtensions
         IConfigurationSection section = root.GetSection(path);
         return string.IsNullOrEmpty(section.Value) || section.GetChildren().Any()
             ? section
-            : throw new InvalidOperationException(
+            : throw ConfigurationRejection.Unbindable(
                 $"The section '{path}' is a single value. Write one znode per property, or use the JsonDocument layout.");
     }
 }

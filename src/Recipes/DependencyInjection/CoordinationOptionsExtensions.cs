@@ -32,7 +32,7 @@ public static class CoordinationOptionsExtensions
         public Task StartAsync(CancellationToken cancellationToken)
         {
             ILogger logger = services.RecipesLog();
-            foreach (CoordinationConfigurationProvider provider in CoordinationConfigurationProvider.FindIn(services.GetService<IConfiguration>()))
+            foreach (CoordinationConfigurationProvider provider in HostConfiguration.FindIn(services.GetService<IConfiguration>()))
                 provider.Log.Attach(logger);
             return Task.CompletedTask;
         }

@@ -255,6 +255,40 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         Assert.Contains(nameof(source.Optional), failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Rollout_waits_for_sets_deletes_and_writes_that_change_nothing()
+    {
+        await WriteAsync("application/x", "1");
+        await WriteAsync("application/y", "1");
+        ICoordinationClient own = await world.ConnectAsync();
+        var time = new ObservedTimeProvider();
+        IConfigurationRoot root = await BuildAsync(s =>
+            (s.Layout, s.ApplicationName, s.HostClient, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
+        await Task.Run(() => ((CoordinationConfigurationProvider)root.Providers.Single()).StartReporting("orders", static () => null));
+
+        await ConfirmAsync(() => WriteAsync("application/x", "2"));
+        await ConfirmAsync(() => WriteAsync("application/x", "2"));
+        await ConfirmAsync(() => _client.DeleteAsync($"{Root}/application/y").AsTask());
+        await ConfirmAsync(() => _client.CreateAsync($"{Root}/orders").AsTask());
+        await ConfirmAsync(() => _client.DeleteAsync($"{Root}/orders").AsTask());
+        Assert.Equal(("2", null), (root["x"], root["y"]));
+
+        // The instance does not read this subtree, so it has nothing to confirm.
+        await WriteAsync("stock/x", "3");
+        Assert.Equal(RolloutState.Applied, Assert.Single(await ConfigurationRollout.GetInstancesAsync(_client, Root)).State);
+
+        async Task ConfirmAsync(Func<Task> write)
+        {
+            ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(_client, Root, time);
+            await write();
+            Assert.Equal(RolloutState.Unknown, Assert.Single(await rollout.WaitAsync(TimeSpan.Zero)).State);
+
+            Task<IReadOnlyList<ConfigurationInstance>> waiting = rollout.WaitAsync(Timeout.InfiniteTimeSpan);
+            await time.AdvanceUntilAsync(waiting, StatusReporter.Interval);
+            Assert.Equal(RolloutState.Applied, Assert.Single(await waiting).State);
+        }
+    }
+
     private static Task UntilAsync(IConfigurationRoot root, Func<IConfiguration, bool> condition) =>
         RecipeWorld.UntilAsync(() => Task.FromResult(condition(root)), "the configuration has the new values");
 

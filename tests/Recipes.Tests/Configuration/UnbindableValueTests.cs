@@ -73,7 +73,7 @@ public sealed class UnbindableValueTests : HostFixture
 
     [Theory]
     [InlineData("Backends/1")]
-    [InlineData("Backends/1/Ports")]
+    [InlineData("Backends/1/Standby")]
     public async Task Empty_parent_is_not_an_element(string path)
     {
         await WriteAsync("/config/Shop/Backends/0/Url", "http://a");
@@ -108,6 +108,8 @@ public sealed class UnbindableValueTests : HostFixture
         public string? Url { get; set; }
 
         public int Weight { get; set; }
+
+        public Backend? Standby { get; set; }
 
         public ISet<int> Ports { get; } = new HashSet<int>();
 

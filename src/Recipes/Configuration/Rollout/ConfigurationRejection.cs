@@ -1,0 +1,64 @@
+using Coordination.Client;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes;
+
+/// <summary>Words the reason for a report. Text that the application composed can contain a value, so it is left to the instance's log.</summary>
+internal static class ConfigurationRejection
+{
+    public const string SeeLog = "See the instance's log.";
+
+    private const string ConversionStart = "Failed to convert configuration value";
+
+    /// <summary>Creates a binding error whose message contains no value, and can therefore be reported.</summary>
+    public static InvalidOperationException Unbindable(string message) => new UnbindableException(message);
+
+    public static string WithArticle(string type) => (type[0] is 'A' or 'E' or 'I' or 'O' ? "an " : "a ") + type;
+
+    /// <summary>The binder quotes a value that it cannot convert, and so does the inner exception. The value may be a secret.</summary>
+    public static Exception WithoutValue(Exception error)
+    {
+        int at = error.Message.LastIndexOf(" at '", StringComparison.Ordinal);
+        return error.Message.StartsWith(ConversionStart, StringComparison.Ordinal) && at >= ConversionStart.Length
+            ? Unbindable(ConversionStart + error.Message[at..])
+            : error;
+    }
+
+    /// <summary>Describes why options are invalid.</summary>
+    /// <param name="options">The name of the options.</param>
+    /// <param name="error">The error of binding or validation.</param>
+    /// <param name="fixedMessages">The failure messages that were registered before any value was known.</param>
+    public static string OfOptions(string options, Exception error, IEnumerable<string> fixedMessages) => error switch
+    {
+        UnbindableException => error.Message,
+        OptionsValidationException invalid => $"{options} failed validation: " + string.Join(' ', invalid.Failures
+            .Select(failure => fixedMessages.Contains(failure, StringComparer.Ordinal) ? failure : OfAnnotation(failure, invalid.OptionsType))
+            .Distinct(StringComparer.Ordinal)),
+        _ => $"Binding {options} threw {error.GetType().Name}. {SeeLog}",
+    };
+
+    /// <summary>Describes why the <c>Validate</c> delegate of a source rejected the values.</summary>
+    public static string OfValidate(Exception thrown) =>
+        WithoutValue(thrown) is UnbindableException error ? error.Message : $"The source's Validate delegate rejected the values. {SeeLog}";
+
+    /// <summary>Describes a failure to load, or returns null if the failure does not depend on the znodes, such as an outage.</summary>
+    public static string? OfLoad(Exception error) => error switch
+    {
+        ZnodeNotFoundException => "The root was deleted or never created. The instance keeps its previous values.",
+        AccessDeniedException denied => $"The instance has no permission to read {denied.Path}.",
+        InvalidDataException => error.Message,
+        _ => null,
+    };
+
+    /// <summary>Extracts the members from the message of a data annotation, whose other text the application can compose.</summary>
+    private static string OfAnnotation(string failure, Type options)
+    {
+        string[] parts = failure.Split('\'', 5);
+        return parts is ["DataAnnotation validation failed for ", var type, " members: ", { Length: > 0 } members, _]
+            && type.StartsWith(options.Name, StringComparison.Ordinal) && members.All(static c => char.IsLetterOrDigit(c) || c is '_' or ',')
+            ? $"{members} is invalid."
+            : SeeLog;
+    }
+
+    private sealed class UnbindableException(string message) : InvalidOperationException(message);
+}

@@ -1,0 +1,63 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Records which state of the znodes a source has processed, and with what result.</summary>
+/// <param name="root">The configuration root.</param>
+/// <param name="subtrees">The subtrees that the source reads.</param>
+internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees)
+{
+    private readonly Lock _gate = new();
+    private readonly long[] _zxids = new long[subtrees.Length];
+    private bool _hasResult;
+    private string? _rejection;
+    private bool _readFailed;
+
+    /// <summary>Records a state that was read. It counts as applied unless <see cref="Reject"/> follows.</summary>
+    public void Advance(SubtreeChanges changes)
+    {
+        lock (_gate)
+        {
+            if (changes.IsComplete)
+                Array.Clear(_zxids);
+            foreach (Znode znode in changes.Znodes.Values.OfType<Znode>())
+            {
+                int i = Array.FindLastIndex(subtrees, znode.Path.IsAtOrBelow);
+                _zxids[i] = Math.Max(_zxids[i], InstanceReport.ZxidOf(znode));
+            }
+
+            for (int i = 0; i < subtrees.Length; i++)
+            {
+                if (changes.Znodes.TryGetValue(subtrees[i], out Znode? top) && top is null)
+                    _zxids[i] = 0;
+            }
+
+            (_hasResult, _rejection, _readFailed) = (true, null, false);
+        }
+    }
+
+    /// <param name="reason">The reason, without any value, or null to withdraw a rejection.</param>
+    /// <param name="readFailed">Whether the rejected state could not be read, so that its zxid is unknown.</param>
+    public void Reject(string? reason, bool readFailed = false)
+    {
+        lock (_gate)
+            (_hasResult, _rejection, _readFailed) = (true, reason, readFailed);
+    }
+
+    /// <param name="application">The application's name.</param>
+    /// <param name="otherRejection">Why the application does not use values that the source accepted, or null.</param>
+    /// <returns>Null if the source has not reached a server yet.</returns>
+    public InstanceReport? ToReport(string application, string? otherRejection)
+    {
+        lock (_gate)
+        {
+            // Two profiles can name the same subtree. The last one has the zxid.
+            Dictionary<string, long> zxids = new(StringComparer.Ordinal);
+            for (int i = 0; i < subtrees.Length; i++)
+                zxids[RolloutPaths.Relative(subtrees[i], root).Value] = _zxids[i];
+            string? rejection = (_rejection ?? otherRejection) is { } text ? InstanceReport.Clean(text) : null;
+            return _hasResult ? new(application, Environment.MachineName, Environment.ProcessId, zxids, rejection, _readFailed) : null;
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Threading.Channels;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Keeps the ephemeral report of one source up to date. A failure never affects the source.</summary>
+/// <param name="client">The client.</param>
+/// <param name="source">The source.</param>
+/// <param name="log">The source's log.</param>
+/// <param name="describe">Returns the current report, or null if there is nothing to report.</param>
+internal sealed class StatusReporter(
+    ICoordinationClient client, CoordinationConfigurationSource source, ConfigurationLog log, Func<InstanceReport?> describe) : IDisposable
+{
+    /// <summary>The least time between two writes. The changes of a burst share one report.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
+
+    private readonly ZnodePath _path = RolloutPaths.Of(RolloutPaths.Status, source.Root) / Guid.NewGuid().ToString("N");
+    private readonly Channel<bool> _wake = SignalChannel.Create();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly ManualResetEventSlim _firstAttempt = new();
+
+    /// <summary>The last report that was written or permanently refused, and the session that sent it.</summary>
+    private (byte[] Data, long Session) _sent = ([], 0);
+
+    /// <summary>The session that owns the znode, or 0.</summary>
+    private long _owner;
+    private bool _hasWarned;
+
+    /// <summary>Starts the loop and blocks until its first attempt ends, so that a write that follows the start finds this instance.</summary>
+    public void Start()
+    {
+        Wake();
+        _ = Task.Run(RunAsync, CancellationToken.None);
+        _firstAttempt.Wait(source.ConnectTimeout, CancellationToken.None);
+    }
+
+    public void Wake() => _wake.Writer.TryWrite(true);
+
+    public void Dispose() => _stop.Cancel();
+
+    private static bool IsTransient(CoordinationException error) => error.Code
+        is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.SessionMoved or ErrorCode.OperationTimeout
+        or ErrorCode.ThrottledOp or ErrorCode.NotReadOnly;
+
+    private async Task RunAsync()
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        try
+        {
+            using IDisposable sessions = client.SessionChanges.Subscribe(_ => Wake(), static _ => { }, Dispose);
+            await foreach (bool _ in _wake.Reader.ReadAllAsync(_stop.Token))
+            {
+                // Describing waits for change listeners, so it must not run on the client's I/O thread.
+                await Task.Yield();
+                bool hasSent = await ReportAsync(_stop.Token);
+                _firstAttempt.Set();
+                if (hasSent)
+                    await Task.Delay(Interval, source.Time, _stop.Token);
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            await RemoveAsync();
+        }
+        catch (Exception e)
+        {
+            log.ReportFailed(source.Root, _path.Parent.Value, e);
+            await RemoveAsync();
+        }
+        finally
+        {
+            _firstAttempt.Set();
+        }
+    }
+
+    /// <returns>Whether a request was sent.</returns>
+    private async Task<bool> ReportAsync(CancellationToken stop)
+    {
+        long session = client.Session.Id;
+        if (describe()?.ToJson() is not { } data || (session == _sent.Session && data.AsSpan().SequenceEqual(_sent.Data)))
+            return false;
+
+        try
+        {
+            await WriteAsync(data, stop);
+            _sent = (data, _owner);
+        }
+        catch (CoordinationException e) when (IsTransient(e))
+        {
+            // The write may have been applied, so the next report is sent even if it equals the previous one.
+            _sent = ([], 0);
+            Wake();
+        }
+        catch (CoordinationException e)
+        {
+            _sent = (data, session);
+            if (!_hasWarned)
+                log.ReportFailed(source.Root, _path.Parent.Value, e);
+            _hasWarned = true;
+        }
+
+        return true;
+    }
+
+    private async Task WriteAsync(byte[] data, CancellationToken stop)
+    {
+        while (true)
+        {
+            try
+            {
+                _owner = _owner != 0 && _owner == client.Session.Id
+                    ? (await client.SetAsync(_path, data, expectedVersion: null, stop)).EphemeralOwner
+                    : (await client.CreateAsync(_path, data, Ephemeral, stop)).Stat.EphemeralOwner;
+                return;
+            }
+            catch (ZnodeNotFoundException) when (_owner != 0)
+            {
+                _owner = 0;
+            }
+            catch (ZnodeExistsException)
+            {
+                // The response to a create was lost, or the servers have not yet expired this client's previous session.
+                _owner = (await client.ExistsAsync(_path, stop))?.EphemeralOwner ?? 0;
+                if (_owner != client.Session.Id)
+                    await client.DeleteAsync(_path, expectedVersion: null, options: null, stop);
+            }
+        }
+    }
+
+    /// <summary>The client can outlive the source.</summary>
+    private async Task RemoveAsync()
+    {
+        try
+        {
+            if (_owner != 0)
+                await client.DeleteAsync(_path, expectedVersion: null, options: null, CancellationToken.None);
+        }
+        catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The end of the session deletes the report.
+        }
+    }
+}

@@ -1,0 +1,181 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Reflection;
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Finds what .NET's reflection binder would silently get wrong. It drops a collection element that fails to bind, ignores a single value
+/// in place of a section, and turns an empty parent znode into an element. Its own strict mode is no help, because it rejects unknown keys.
+/// </summary>
+[RequiresDynamicCode(UsesReflection)]
+[RequiresUnreferencedCode(UsesReflection)]
+internal sealed class StrictBinder
+{
+    private const string UsesReflection = "Inspects the options type with reflection.";
+
+    // Method groups, because the binding source generator rejects calls whose type is not known at compile time.
+    private readonly Action<IConfiguration, object?> _bind = ConfigurationBinder.Bind;
+    private readonly Func<IConfiguration, Type, object?> _get = ConfigurationBinder.Get;
+    private readonly HashSet<string> _emptyElements = new(StringComparer.OrdinalIgnoreCase);
+    private InvalidOperationException? _error;
+
+    /// <summary>Fills options from a section, or throws if a value would be dropped.</summary>
+    /// <param name="section">The section.</param>
+    /// <param name="options">The object to fill.</param>
+    /// <param name="custom">The application's binding delegate, or null for the reflection binder.</param>
+    public static void Bind<TOptions>(IConfiguration section, TOptions options, Action<IConfiguration, TOptions>? custom)
+        where TOptions : class
+    {
+        var binder = new StrictBinder();
+        binder.VisitChildren(section, typeof(TOptions));
+        bool hasFindings = binder._error is not null || binder._emptyElements.Count > 0;
+
+        // A delegate that produces another result than the binder has its own rules for the values.
+        if (hasFindings && (custom is null || binder.BindsAlike(section, custom)))
+            section = binder._error is { } error ? throw error : binder.WithoutEmptyElements(section);
+        (custom ?? binder._bind)(section, options);
+    }
+
+    private static bool IsScalar(Type type) => type == typeof(byte[]) || TypeDescriptor.GetConverter(type).CanConvertFrom(typeof(string));
+
+    /// <returns>The key and value types of a dictionary, the element type of another collection, or null.</returns>
+    private static Type[]? ElementTypesOf(Type type)
+    {
+        return ArgumentsOf(typeof(IDictionary<,>)) ?? ArgumentsOf(typeof(IReadOnlyDictionary<,>))
+            ?? ArgumentsOf(type.IsInterface ? typeof(IEnumerable<>) : typeof(ICollection<>));
+
+        Type[]? ArgumentsOf(Type definition) => type.GetInterfaces().Prepend(type)
+            .FirstOrDefault(candidate => candidate.IsGenericType && candidate.GetGenericTypeDefinition() == definition)?.GenericTypeArguments;
+    }
+
+    private static bool IsKey(string name, Type type)
+    {
+        try
+        {
+            if (type.IsEnum || type.IsPrimitive)
+                _ = type.IsEnum ? Enum.Parse(type, name, ignoreCase: true) : Convert.ChangeType(name, type, CultureInfo.InvariantCulture);
+            return true;
+        }
+        catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
+        {
+            return false;
+        }
+    }
+
+    /// <returns>Whether the section holds nothing but empty parents.</returns>
+    private bool Visit(IConfigurationSection section, Type type, bool isElement)
+    {
+        if (_error is not null || type == typeof(object) || typeof(IConfiguration).IsAssignableFrom(type))
+            return false;
+
+        string? value = section.Value;
+        bool isScalar = IsScalar(type);
+        if (isScalar && value is not null)
+        {
+            CheckBinding(section, type);
+            return false;
+        }
+
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        bool isCollection = ElementTypesOf(type) is not null;
+        if (!section.GetChildren().Any())
+        {
+            if (!string.IsNullOrEmpty(value))
+                _error = ConfigurationRejection.Unbindable($"{section.Path} is a single value, but must be a section.");
+            return value is "" && !isCollection;
+        }
+
+        if (isScalar && (type.IsValueType || type == typeof(string) || type == typeof(Uri)) && !type.GetProperties().Any(static p => p.CanWrite))
+        {
+            _error = ConfigurationRejection.Unbindable($"{section.Path} is a section, but must be a single value.");
+            return false;
+        }
+
+        if (VisitChildren(section, type))
+            return true;
+
+        // Binding an element by itself reveals a missing constructor argument or a setter that throws.
+        if (isElement && !isCollection && !type.IsAbstract && _error is null)
+            CheckBinding(section, type);
+        return false;
+    }
+
+    /// <returns>Whether every child is an empty parent.</returns>
+    private bool VisitChildren(IConfiguration section, Type type)
+    {
+        if (ElementTypesOf(type) is { } types)
+        {
+            foreach (IConfigurationSection child in section.GetChildren())
+            {
+                if (types is [var key, _] && !IsKey(child.Key, key))
+                    _error ??= ConfigurationRejection.Unbindable($"The name of {child.Path} is not {ConfigurationRejection.WithArticle(key.Name)}.");
+                else if (Visit(child, types[^1], isElement: true))
+                    _emptyElements.Add(child.Path);
+            }
+
+            return false;
+        }
+
+        int emptyChildren = 0;
+        foreach (PropertyInfo property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance))
+        {
+            string name = property.GetCustomAttribute<ConfigurationKeyNameAttribute>()?.Name ?? property.Name;
+            if (property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0
+                && Visit(section.GetSection(name), property.PropertyType, isElement: false))
+            {
+                emptyChildren++;
+            }
+        }
+
+        return emptyChildren > 0 && emptyChildren == section.GetChildren().Count();
+    }
+
+    private void CheckBinding(IConfigurationSection section, Type type)
+    {
+        try
+        {
+            _get(section, type);
+        }
+        catch (Exception)
+        {
+            // The exception and its inner ones can quote the value.
+            string name = (Nullable.GetUnderlyingType(type) ?? type).Name;
+            _error = ConfigurationRejection.Unbindable($"{section.Path} is not {ConfigurationRejection.WithArticle(name)}.");
+        }
+    }
+
+    private bool BindsAlike<TOptions>(IConfiguration section, Action<IConfiguration, TOptions> custom)
+        where TOptions : class
+    {
+        try
+        {
+            (TOptions own, TOptions standard) = (Activator.CreateInstance<TOptions>(), Activator.CreateInstance<TOptions>());
+            custom(section, own);
+            _bind(section, standard);
+            return OptionsState.Comparer.Equals(new(own, onlyKnownType: null), new(standard, onlyKnownType: null));
+        }
+        catch (Exception)
+        {
+            // If it was the delegate that threw, it throws again when it fills the real object.
+            return false;
+        }
+    }
+
+    private IConfiguration WithoutEmptyElements(IConfiguration section)
+    {
+        var copy = new ConfigurationRoot([new SnapshotProvider { Values = ConfigurationValues.From(KeysOf(section)) }]);
+        return section is IConfigurationSection { Path: var path } ? copy.GetSection(path) : copy;
+
+        IEnumerable<KeyValuePair<string, string?>> KeysOf(IConfiguration parent)
+        {
+            IConfigurationSection[] children = [.. parent.GetChildren()];
+            if (parent is IConfigurationSection own && (own.Value is not null || children.Length == 0))
+                yield return new(own.Path, own.Value);
+            foreach (KeyValuePair<string, string?> pair in children.Where(child => !_emptyElements.Contains(child.Path)).SelectMany(KeysOf))
+                yield return pair;
+        }
+    }
+}

@@ -1,0 +1,272 @@
+using System.ComponentModel.DataAnnotations;
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>Hosts report what they did with each change, and a writer can wait for them.</summary>
+public sealed class RolloutTests : HostFixture
+{
+    private const string Reports = "/:config-status/%2Fconfig";
+
+    [Fact]
+    public async Task Instances_are_applied_rejected_or_unknown()
+    {
+        await WriteAsync("/config/Prices/Vat", "19");
+        await using var link = Server.OpenLink();
+        using IHost accepts = BuildHost(configure: static source => source.ApplicationName = "a");
+        using IHost rejects = BuildHost(AddPrices, static source => source.ApplicationName = "b");
+        using IHost cutOff = NewBuilder(link.ConnectionString, "/config").Build();
+        ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(Writer, "/config");
+        await link.RefuseAsync();
+
+        await WriteAsync("/config/Prices/Vat", "21%");
+        Assert.Equal(RolloutState.Unknown, (await rollout.WaitAsync(TimeSpan.Zero))[2].State);
+        await Server.ExpireSessionAsync(SessionOf(cutOff));
+        IReadOnlyList<ConfigurationInstance> instances = await rollout.WaitAsync(Hang.Limit);
+
+        Assert.Equal(
+            [
+                ("a", RolloutState.Applied, null),
+                ("b", RolloutState.Rejected, "Prices:Vat is not an Int32."),
+                ("shop", RolloutState.Unknown, "The instance stopped or lost its session."),
+            ],
+            instances.Select(static instance => (instance.Application, instance.State, instance.Reason)));
+        Assert.Equal((Environment.MachineName, (await Writer.ExistsAsync("/config/Prices/Vat"))?.Mzxid), (instances[0].Host, instances[0].Zxid));
+    }
+
+    [Fact]
+    public async Task Instance_with_a_new_session_is_unknown_to_an_earlier_rollout_and_reports_again()
+    {
+        await WriteAsync("/config/a", "1");
+        using IHost host = BuildHost();
+        ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(Writer, "/config");
+
+        await Server.ExpireSessionAsync(SessionOf(host));
+        await RecipeWorld.UntilChildrenAsync(Writer, Reports, 1);
+
+        Assert.Equal(RolloutState.Unknown, Assert.Single(await rollout.WaitAsync(Hang.Limit)).State);
+        Assert.Equal(RolloutState.Applied, (await SettledAsync()).State);
+    }
+
+    [Theory]
+    [InlineData("101", "Prices failed validation: Vat is invalid.")]
+    [InlineData("13", "Prices failed validation: It is unlucky.")]
+    [InlineData("14", "Prices failed validation: See the instance's log.")]
+    [InlineData("15", "Binding Prices threw ArgumentException. See the instance's log.")]
+    [InlineData("16", "The source's Validate delegate rejected the values. See the instance's log.")]
+    [InlineData("x' at 'hunter2", "Failed to convert configuration value at 'Prices:Vat' to type 'System.Int32'.")]
+    public async Task Rejection_never_contains_the_value(string value, string reason)
+    {
+        await WriteAsync("/config/Prices/Vat", "19");
+        using IHost host = BuildHost(
+            static builder =>
+            {
+                AddPrices(builder);
+                builder.Services.AddSingleton<IValidateOptions<Prices>, QuotingValidator>().AddOptions<Prices>()
+                    .Validate(static prices => prices.Vat != 13, "It is unlucky.")
+                    .PostConfigure(static prices => _ = prices.Vat == 15 ? throw new ArgumentException("15") : 0);
+            },
+            static source => source.Validate = static values => _ = values.GetValue<int>("Prices:Vat") == 16 ? throw new InvalidDataException("16") : 0);
+
+        await WriteAsync("/config/Prices/Vat", value);
+
+        ConfigurationInstance instance = await SettledAsync();
+        Assert.Equal((RolloutState.Rejected, reason), (instance.State, instance.Reason));
+    }
+
+    [Fact]
+    public async Task Instance_that_starts_from_its_fallback_file_reports_the_rejection_until_it_is_corrected()
+    {
+        await File.WriteAllTextAsync(Fallback, """{"Prices:Vat":"19"}""");
+        await WriteAsync("/config/Prices/Vat", "21%");
+        using IHost host = BuildHost(AddPrices, source => source.FallbackFile = Fallback);
+        Assert.Equal("Prices:Vat is not an Int32.", (await SettledAsync()).Reason);
+
+        await WriteAsync("/config/Prices/Vat", "19");
+
+        Assert.Equal(RolloutState.Applied, (await SettledAsync()).State);
+    }
+
+    [Fact]
+    public async Task Invalid_options_count_only_against_the_source_of_their_section()
+    {
+        await WriteAsync("/config/Prices/Vat", "19");
+        await WriteAsync("/common/Name", "a");
+        using IHost host = BuildHost(static builder => AddPrices(builder.AddConfiguration("/common", static source => source.ConnectTimeout = Hang.Limit)));
+
+        await WriteAsync("/config/Prices/Vat", "101");
+        Assert.Equal(RolloutState.Rejected, (await SettledAsync()).State);
+        await WriteAsync("/common/Name", "b");
+
+        Assert.Equal(RolloutState.Applied, (await SettledAsync("/common")).State);
+    }
+
+    [Fact]
+    public async Task Key_that_the_instance_cannot_read_is_a_rejection()
+    {
+        await WriteAsync("/config/a", "1");
+        using IHost host = BuildHost();
+        await Writer.AuthenticateAsync(CoordinationCredential.Digest("admin", "secret"));
+
+        // The server sends no event for a znode that the client cannot read, so the source meets it only in a full read.
+        await Writer.CreateAsync("/config/b", "1"u8.ToArray(), new() { Acl = Acl.Creator });
+        ConfigurationOf(host).Reload();
+
+        ConfigurationInstance instance = await SettledAsync();
+        Assert.Equal((RolloutState.Rejected, "The instance has no permission to read /config/b."), (instance.State, instance.Reason));
+    }
+
+    [Theory]
+    [InlineData("/shop", "/config", "/shop/config")]
+    [InlineData("/shop/eu", "/", "/shop/eu")]
+    [InlineData("", "/", "/")]
+    public async Task Reports_are_found_from_outside_the_chroot_and_are_never_keys(string chroot, string root, string fullRoot)
+    {
+        await WriteAsync(new ZnodePath(fullRoot).Child("a").Value, "1");
+        using IHost host = NewBuilder(Server.ConnectionString + chroot, root).Build();
+        await using CoordinationClient inside = Frozen.CreateClient(Server.ConnectionString + chroot);
+
+        await Writer.DeleteAsync(new ZnodePath(fullRoot) / "a");
+
+        Assert.Equal(RolloutState.Applied, (await SettledAsync(fullRoot)).State);
+        Assert.Null(ConfigurationOf(host)["a"]);
+        Assert.Single(await ConfigurationRollout.GetInstancesAsync(inside, root));
+        ConfigurationOf(host).Reload();
+        Assert.DoesNotContain(Dump(ConfigurationOf(host)), static key => key.Contains("config-status", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Report_does_not_create_the_root()
+    {
+        using IHost host = NewBuilder($"{Server.ConnectionString}/shop", "/").Build();
+
+        Assert.Null(await Writer.ExistsAsync("/shop"));
+    }
+
+    [Fact]
+    public async Task Source_without_permission_logs_once_and_keeps_loading()
+    {
+        await WriteAsync("/config/a", "0");
+        await Writer.CreateAsync("/:config-status", default, new() { Acl = Acl.ReadOnly });
+        var time = new ObservedTimeProvider();
+        using IHost host = BuildHost(configure: source => (source.Time, source.ReloadDelay) = (time, TimeSpan.Zero));
+
+        foreach (string value in (string[])["1", "2"])
+        {
+            await WriteAsync("/config/a", value);
+            await UntilAsync(() => ConfigurationOf(host)["a"] == value, "the change is applied");
+            await time.AdvanceToTimerAsync(StatusReporter.Interval);
+            await time.WaitForTimerAsync(StatusReporter.Interval);
+        }
+
+        Assert.Contains("Cannot report the rollout status", Assert.Single(Log.Problems()), StringComparison.Ordinal);
+        Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
+    }
+
+    [Fact]
+    public async Task Reports_can_be_turned_off()
+    {
+        await WriteAsync("/config/a", "1");
+
+        using IHost host = BuildHost(configure: static source => source.ReportStatus = false);
+
+        Assert.Null(await Writer.ExistsAsync("/:config-status"));
+        Assert.Empty(await ConfigurationRollout.GetInstancesAsync(Writer, "/config"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("null")]
+    [InlineData("""{"application":null,"host":"h","processId":1,"zxids":{"/":0}}""")]
+    [InlineData("""{"application":"a","host":"h","processId":1,"zxids":{"..":0}}""")]
+    public async Task Malformed_report_is_unknown(string data)
+    {
+        await WriteAsync($"{Reports}/other", data);
+
+        Assert.Equal(RolloutState.Unknown, (await SettledAsync()).State);
+    }
+
+    [Fact]
+    public async Task Burst_costs_each_of_200_instances_one_write()
+    {
+        const int Instances = 200;
+        await WriteAsync("/config/a", "0");
+        var time = new ObservedTimeProvider();
+        var builder = new ConfigurationBuilder();
+        for (int i = 0; i < Instances; i++)
+        {
+            builder.Add(new CoordinationConfigurationSource
+            {
+                UsesHostClient = true,
+                HostClient = Writer,
+                Time = time,
+                ReloadDelay = TimeSpan.Zero,
+                ConnectTimeout = Hang.Limit,
+            });
+        }
+
+        using var configuration = (ConfigurationRoot)await Task.Run(builder.Build);
+        CoordinationConfigurationProvider[] providers = [.. HostConfiguration.FindIn(configuration)];
+        await Task.Run(() => Array.ForEach(providers, static provider => provider.StartReporting("shop", static () => null)));
+
+        await WriteAsync("/config/a", "1");
+        await Writer.DeleteAsync("/config/a");
+        await WriteAsync("/config/b", "2");
+        await UntilAsync(() => Array.TrueForAll(providers, static provider => provider.TryGet("b", out _)), "every instance has the last change");
+        await time.AdvanceToTimerAsync(StatusReporter.Interval, Instances);
+        await time.AdvanceToTimerAsync(StatusReporter.Interval, Instances);
+
+        IReadOnlyList<ConfigurationInstance> instances = await ConfigurationRollout.GetInstancesAsync(Writer, "/config");
+        Assert.Equal(Instances, instances.Count(static instance => instance.State == RolloutState.Applied));
+        Assert.All(
+            await Writer.GetManyAsync([.. instances.Select(static instance => new ZnodePath(Reports) / instance.Id)]),
+            static report => Assert.Equal(1, report!.Stat.Version));
+    }
+
+    [Fact]
+    public async Task Named_options_keep_their_last_valid_object()
+    {
+        await WriteAsync("/config/Eu/Vat", "21");
+        await WriteAsync("/config/Us/Vat", "7");
+        using IHost host = BuildHost(
+            static builder => builder.AddLiveOptions<Prices>("eu", "Eu").AddLiveOptions<Prices>("us", "Us", static (section, prices) => section.Bind(prices)),
+            source => source.FallbackFile = Fallback);
+        IOptionsMonitor<Prices> monitor = host.Services.GetRequiredService<IOptionsMonitor<Prices>>();
+
+        await Writer.BeginTransaction().Set("/config/Eu/Vat", "101"u8.ToArray()).Set("/config/Us/Vat", "8"u8.ToArray()).CommitAsync();
+
+        Assert.Equal("Prices 'eu' failed validation: Vat is invalid.", (await SettledAsync()).Reason);
+        Assert.Equal((21, 8, 19), (monitor.Get("eu").Vat, monitor.Get("us").Vat, monitor.CurrentValue.Vat));
+        Assert.Equal((HealthStatus.Degraded, "21"), (await HealthAsync(host), Saved()["Eu:Vat"]));
+        await WriteAsync("/config/Eu/Vat", "22");
+        await host.Services.GetRequiredKeyedService<IObservable<Prices>>("eu").FirstAsync(static prices => prices.Vat == 22).Timeout(Hang.Limit).ToTask();
+    }
+
+    private static void AddPrices(ICoordinationBuilder builder) => builder.AddLiveOptions<Prices>("Prices");
+
+    private static long SessionOf(IHost host) => host.Services.GetRequiredService<ICoordinationClient>().Session.Id;
+
+    private async Task<ConfigurationInstance> SettledAsync(string root = "/config") =>
+        Assert.Single(await (await ConfigurationRollout.BeginAsync(Writer, root)).WaitAsync(Hang.Limit));
+
+    public sealed class Prices
+    {
+        [Range(0, 100)]
+        public int Vat { get; set; } = 19;
+    }
+
+    public sealed class QuotingValidator : IValidateOptions<Prices>
+    {
+        public ValidateOptionsResult Validate(string? name, Prices options) =>
+            options.Vat == 14 ? ValidateOptionsResult.Fail($"{options.Vat} is wrong.") : ValidateOptionsResult.Success;
+    }
+}
