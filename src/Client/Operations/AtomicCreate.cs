@@ -18,13 +18,19 @@ internal static class AtomicCreate
         ZnodeOperations operations, ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
         List<ZnodePath> missing = [path];
-        for (ZnodePath at = path.Parent; !at.IsRoot && missing.Count <= MaxParents && await IsMissingAsync(operations, at, cancellationToken); at = at.Parent)
-            missing.Insert(0, at);
+        while (missing[0].Parent is { IsRoot: false } parent && missing.Count <= MaxParents
+            && await IsMissingAsync(operations, parent, cancellationToken))
+        {
+            missing.Insert(0, parent);
+        }
 
         MultiOperation[] creates =
         [
             .. missing.Select(next => new MultiOperation(
-                OpCode.Create2, operations.Paths.ToServer(next), next == path ? data : [], operations.Access.For(next, next == path ? options.Acl : null))),
+                OpCode.Create2,
+                operations.Paths.ToServer(next),
+                next == path ? data : [],
+                operations.Access.For(next, next == path ? options.Acl : null))),
         ];
         if (missing.Count > MaxParents || await TryCommitAsync(operations, creates, cancellationToken) is not { } outcome)
         {

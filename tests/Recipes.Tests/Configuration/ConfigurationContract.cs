@@ -280,12 +280,14 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         async Task ConfirmAsync(Func<Task> write)
         {
             ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(_client, Root, time);
+            long before = Assert.Single(await rollout.WaitAsync(TimeSpan.Zero)).Zxid;
             await write();
-            Assert.Equal(RolloutState.Unknown, Assert.Single(await rollout.WaitAsync(TimeSpan.Zero)).State);
 
             Task<IReadOnlyList<ConfigurationInstance>> waiting = rollout.WaitAsync(Timeout.InfiniteTimeSpan);
             await time.AdvanceUntilAsync(waiting, StatusReporter.Interval);
-            Assert.Equal(RolloutState.Applied, Assert.Single(await waiting).State);
+            ConfigurationInstance instance = Assert.Single(await waiting);
+            Assert.Equal(RolloutState.Applied, instance.State);
+            Assert.NotEqual(before, instance.Zxid);
         }
     }
 

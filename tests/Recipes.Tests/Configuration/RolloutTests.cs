@@ -75,7 +75,8 @@ public sealed class RolloutTests : HostFixture
                     .Validate(static prices => prices.Vat != 13, "It is unlucky.")
                     .PostConfigure(static prices => _ = prices.Vat == 15 ? throw new ArgumentException("15") : 0);
             },
-            static source => source.Validate = static values => _ = values.GetValue<int>("Prices:Vat") == 16 ? throw new InvalidDataException("16") : 0);
+            static source => source.Validate = static values =>
+                _ = values.GetValue<int>("Prices:Vat") == 16 ? throw new InvalidDataException("16") : 0);
 
         await WriteAsync("/config/Prices/Vat", value);
 
@@ -101,7 +102,8 @@ public sealed class RolloutTests : HostFixture
     {
         await WriteAsync("/config/Prices/Vat", "19");
         await WriteAsync("/common/Name", "a");
-        using IHost host = BuildHost(static builder => AddPrices(builder.AddConfiguration("/common", static source => source.ConnectTimeout = Hang.Limit)));
+        using IHost host = BuildHost(
+            static builder => AddPrices(builder.AddConfiguration("/common", static source => source.ConnectTimeout = Hang.Limit)));
 
         await WriteAsync("/config/Prices/Vat", "101");
         Assert.Equal(RolloutState.Rejected, (await SettledAsync()).State);
@@ -238,7 +240,8 @@ public sealed class RolloutTests : HostFixture
         await WriteAsync("/config/Eu/Vat", "21");
         await WriteAsync("/config/Us/Vat", "7");
         using IHost host = BuildHost(
-            static builder => builder.AddLiveOptions<Prices>("eu", "Eu").AddLiveOptions<Prices>("us", "Us", static (section, prices) => section.Bind(prices)),
+            static builder => builder.AddLiveOptions<Prices>("eu", "Eu")
+                .AddLiveOptions<Prices>("us", "Us", static (section, prices) => section.Bind(prices)),
             source => source.FallbackFile = Fallback);
         IOptionsMonitor<Prices> monitor = host.Services.GetRequiredService<IOptionsMonitor<Prices>>();
 
@@ -248,7 +251,8 @@ public sealed class RolloutTests : HostFixture
         Assert.Equal((21, 8, 19), (monitor.Get("eu").Vat, monitor.Get("us").Vat, monitor.CurrentValue.Vat));
         Assert.Equal((HealthStatus.Degraded, "21"), (await HealthAsync(host), Saved()["Eu:Vat"]));
         await WriteAsync("/config/Eu/Vat", "22");
-        await host.Services.GetRequiredKeyedService<IObservable<Prices>>("eu").FirstAsync(static prices => prices.Vat == 22).Timeout(Hang.Limit).ToTask();
+        await host.Services.GetRequiredKeyedService<IObservable<Prices>>("eu")
+            .FirstAsync(static prices => prices.Vat == 22).Timeout(Hang.Limit).ToTask();
     }
 
     private static void AddPrices(ICoordinationBuilder builder) => builder.AddLiveOptions<Prices>("Prices");

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Locates the znodes that describe a configuration root. They are at the top of the client's tree, outside every root but <c>/</c>.</summary>
+/// <summary>Locates the znodes that describe a root. They are at the top of the client's tree, outside every root but <c>/</c>.</summary>
 internal static class RolloutPaths
 {
     /// <summary>Holds the reports. Like the next name, it starts with the key delimiter, so it would not be useful as a key.</summary>
