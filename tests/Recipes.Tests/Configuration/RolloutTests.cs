@@ -119,7 +119,6 @@ public sealed class RolloutTests : HostFixture
         using IHost host = BuildHost();
         await Writer.AuthenticateAsync(CoordinationCredential.Digest("admin", "secret"));
 
-        // The server sends no event for a znode that the client cannot read, so the source meets it only in a full read.
         await Writer.CreateAsync("/config/b", "1"u8.ToArray(), new() { Acl = Acl.Creator });
         ConfigurationOf(host).Reload();
 
