@@ -144,7 +144,6 @@ internal sealed class ZnodeEditor(
     private async Task<JsonObject> SaveZnodeAsync(ZnodeChange change, CancellationToken cancellationToken)
     {
         string text = TextOf(change);
-        Scope scope = await ReadScopeAsync(change, cancellationToken);
         Znode? current = change.Version is null ? null : await ReadUnchangedAsync(change, cancellationToken);
         var value = StoredValue.From(current?.Data ?? ReadOnlyMemory<byte>.Empty);
         Refuse(value.Text is null
@@ -152,9 +151,12 @@ internal sealed class ZnodeEditor(
             : FindError(change.Path, current is null ? null : value.Text, text));
 
         string action = current is null ? "created" : "changed";
+        Scope scope = await ReadScopeAsync(change, cancellationToken);
         if (scope is { Target: { } target, Stored: { } stored })
         {
-            if (current is null && await client.ExistsAsync(change.Path, cancellationToken) is not null)
+            if (current is not null)
+                await ReadUnchangedAsync(change, cancellationToken);
+            else if (await client.ExistsAsync(change.Path, cancellationToken) is not null)
                 throw new ZnodeExistsException(change.Path);
 
             ConfigurationPlan plan = stored.PlanSetZnode(change.Path, value.Encode(text));

@@ -50,7 +50,7 @@ public sealed class StoredConfiguration
     {
         ArgumentNullException.ThrowIfNull(key);
         return ConfigurationKeys.DepthViolation(key) is { } tooDeep
-            ? throw new ArgumentException(tooDeep)
+            ? throw new ArgumentException(tooDeep, nameof(key))
             : Plan(Merge(ValidKeys(), new(StringComparer.OrdinalIgnoreCase) { [key] = value }), document: null, guarded: []);
     }
 

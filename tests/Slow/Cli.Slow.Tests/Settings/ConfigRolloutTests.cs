@@ -39,6 +39,8 @@ public sealed class ConfigRolloutTests
         await tool.SucceedAsync(["config", "set", "Prices:Vat", "19", .. Wait]);
 
         hosts.Link.BlackHole();
+        (await tool.RunAsync("config", "set", "Prices:Vat", "20", "--wait", "1s", "--rollback-if-rejected"))
+            .Expect(ExitCodes.Timeout, "unknown. The configuration is stored.");
         CommandResult set = (await tool.RunAsync("config", "set", "Prices:Vat", "21%", "--wait", "5s"))
             .Expect(ExitCodes.CheckFailed, "1 applied, 1 rejected, 1 unknown: Prices:Vat is not an Int32.");
         CommandResult status = (await tool.RunAsync("config", "status", "--json")).Expect(ExitCodes.CheckFailed);
