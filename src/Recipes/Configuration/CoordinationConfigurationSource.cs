@@ -75,7 +75,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
 
     /// <summary>
     /// Gets or sets how long a reload waits for changes to further znodes, so that a burst of writes causes one reload. Repeated writes to
-    /// one znode do not extend the wait. The default is 250 milliseconds, or 20 milliseconds with <c>AddConfiguration</c>.
+    /// one znode do not extend the wait. The default is 250 milliseconds, or 15 milliseconds with <c>AddConfiguration</c>.
     /// </summary>
     public TimeSpan ReloadDelay { get; set; } = TimeSpan.FromMilliseconds(250);
 

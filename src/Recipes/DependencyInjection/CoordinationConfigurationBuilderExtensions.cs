@@ -24,7 +24,7 @@ public static class CoordinationConfigurationBuilderExtensions
     /// <summary>Adds a znode subtree to the application's configuration. The source uses this client's settings and session.</summary>
     /// <remarks>
     /// The values are loaded when the host is built, so they are not available before <c>Build()</c>. If the root does not exist yet, the
-    /// application starts without values and logs a warning. <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 20 ms.
+    /// application starts without values and logs a warning. <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 15 ms.
     /// </remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="path">The path of the subtree to read.</param>
@@ -50,7 +50,7 @@ public static class CoordinationConfigurationBuilderExtensions
         var source = new CoordinationConfigurationSource
         {
             Root = path,
-            ReloadDelay = TimeSpan.FromMilliseconds(20),
+            ReloadDelay = TimeSpan.FromMilliseconds(15),
             UsesHostClient = true,
             HostClientKey = builder.ServiceKey,
         };
