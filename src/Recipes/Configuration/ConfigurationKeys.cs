@@ -13,6 +13,9 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     /// <summary>The name starts with the key delimiter, so it would not be useful as a key of its own.</summary>
     public const string ExtraKeysName = ":extra-keys";
 
+    /// <summary>The most levels that a key can have. The index of sections needs memory in proportion to a key's length times its depth.</summary>
+    public const int MaxDepth = 100;
+
     /// <summary>Includes the brackets of a list index, as in <c>servers[0].name</c>.</summary>
     private static readonly char[] SpringSeparators = ['/', '.', '[', ']'];
 
@@ -31,10 +34,20 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
     public bool HasRoot => Array.Exists(roots, _znodes.ContainsKey);
 
+    /// <summary>Whether there is nothing but roots without data.</summary>
+    public bool IsBare => _znodes.All(pair => pair.Value.Data.IsEmpty && roots.Contains(pair.Key));
+
     /// <summary>Why <see cref="Values"/> must not be used, or null.</summary>
     public InvalidDataException? Error => SubtreeSnapshot.SizeError(_znodes.Count, roots[0]) ?? _errors.Values.FirstOrDefault();
 
-    public void Apply(SubtreeChanges changes)
+    /// <summary>Checks the depth of a key.</summary>
+    /// <param name="key">The key.</param>
+    /// <returns>A sentence that states the limit if the key exceeds <see cref="MaxDepth"/>, otherwise null.</returns>
+    public static string? DepthViolation(string key) => key.AsSpan().Count(':') < MaxDepth
+        ? null
+        : $"The key that starts with '{InstanceReport.Clean(key[..40])}' has more than {MaxDepth} levels. Use a shorter key.";
+
+    public ZnodeChangeKind Apply(SubtreeChanges changes)
     {
         bool hadChildren = _childCounts.ContainsKey(roots[0]);
         HashSet<ZnodePath> affected = [];
@@ -44,14 +57,16 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
                 Store(deleted, znode: null, affected);
         }
 
+        bool isWritten = false;
         foreach ((ZnodePath path, Znode? znode) in changes.Znodes)
-            Store(path, znode, affected);
+            isWritten |= Store(path, znode, affected) && _znodes.ContainsKey(path);
 
         // Deleted znodes go first, so that a rename that changes only the case is not reported as a duplicate.
         foreach (ZnodePath path in affected.OrderBy(_znodes.ContainsKey))
             Update(path);
         if (layout == ConfigurationLayout.JsonDocument && !hadChildren && _childCounts.ContainsKey(roots[0]))
             warn($"The children of {roots[0]} are ignored by the JsonDocument layout. To read one value per znode, change Layout.");
+        return isWritten ? ZnodeChangeKind.Written : affected.Count > 0 ? ZnodeChangeKind.OnlyDeleted : ZnodeChangeKind.None;
     }
 
     /// <summary>The znodes that supply a key, in order of precedence.</summary>
@@ -72,9 +87,16 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
             : relative.Split('/'));
     }
 
+    private static void CheckDepth(IEnumerable<string> keys)
+    {
+        if (keys.Select(DepthViolation).FirstOrDefault(static violation => violation is not null) is { } message)
+            throw new InvalidDataException(message);
+    }
+
     private bool HoldsExtraKeys(ZnodePath path) => path.Name == ExtraKeysName && roots.Contains(path.Parent);
 
-    private void Store(ZnodePath path, Znode? znode, HashSet<ZnodePath> affected)
+    /// <returns>Whether the znode changed.</returns>
+    private bool Store(ZnodePath path, Znode? znode, HashSet<ZnodePath> affected)
     {
         // The client reports a missing chroot as a root with an empty stat.
         if (path.IsRoot && znode?.Stat == default(ZnodeStat))
@@ -82,7 +104,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
         Znode? before = _znodes.GetValueOrDefault(path);
         if (before is null ? znode is null : znode is not null && before.Data.Span.SequenceEqual(znode.Data.Span))
-            return;
+            return false;
 
         affected.Add(path);
         if (znode is null)
@@ -90,7 +112,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         else
             _znodes[path] = znode;
         if ((before is not null && znode is not null) || roots.Contains(path))
-            return;
+            return true;
 
         ZnodePath parent = path.Parent;
         int count = _childCounts.GetValueOrDefault(parent) + (znode is null ? -1 : 1);
@@ -102,6 +124,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         // An empty znode is a key only while it has no children.
         if (count <= 1 && !roots.Contains(parent) && _znodes.GetValueOrDefault(parent) is { Data.IsEmpty: true })
             affected.Add(parent);
+        return true;
     }
 
     private void Update(ZnodePath path)
@@ -118,6 +141,8 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
             else if (KeyOf(path) is { } key)
             {
                 string? value = znode is null || (znode.Data.IsEmpty && _childCounts.ContainsKey(path)) ? null : TextOf(znode);
+                if (value is not null)
+                    CheckDepth([key]);
                 UpdateKey(path, key, isSupplied: value is not null, value);
             }
             else if (!roots.Contains(path))
@@ -139,14 +164,14 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     {
         ConfigurationValues next = znode is null
             ? ConfigurationValues.Empty
-            : ConfigurationValues.From(ConfigurationText.Flatten(znode, TextOf(znode)));
+            : ConfigurationValues.From(Flatten(znode));
         Touched.UnionWith(next.Keys.Keys.Concat(Values.Keys.Keys));
         Values = next;
     }
 
     private void UpdateExtraKeys(ZnodePath path, Znode? znode)
     {
-        IDictionary<string, string?>? next = znode is null ? null : ConfigurationText.Flatten(znode, TextOf(znode));
+        IDictionary<string, string?>? next = znode is null ? null : Flatten(znode);
         _extraKeys.Remove(path, out ICollection<string>? previous);
         foreach (string key in previous ?? [])
             UpdateKey(path, key, isSupplied: false, value: null);
@@ -182,6 +207,13 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
             _suppliers.Remove(key);
             Values = Values.Without(key);
         }
+    }
+
+    private IDictionary<string, string?> Flatten(Znode znode)
+    {
+        IDictionary<string, string?> keys = ConfigurationText.Flatten(znode, TextOf(znode));
+        CheckDepth(keys.Keys);
+        return keys;
     }
 
     private string TextOf(Znode znode)
