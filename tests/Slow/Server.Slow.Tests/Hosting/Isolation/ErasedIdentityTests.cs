@@ -1,0 +1,59 @@
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting.Isolation;
+
+/// <summary>An older leader lets a client overwrite the identity. The next leader of this version recovers it and protects it.</summary>
+public sealed class ErasedIdentityTests
+{
+    private const int Recovered = 760;
+
+    /// <summary>One member is down while the identity is erased, so a new identity would lock it out.</summary>
+    [Theory]
+    [InlineData(MemberKind.Released, false)]
+    [InlineData(MemberKind.Released, true)]
+    [InlineData(MemberKind.Apache, false)]
+    public async Task The_same_identity_returns(MemberKind older, bool isOnlyInOldFiles)
+    {
+        await using IsolationRun run = new(new()
+        {
+            Configuration = new Dictionary<string, string> { ["snapCount"] = "100", ["autopurge.snapRetainCount"] = "100" },
+        });
+        await run.ServeAllAsync();
+        await run.WriteAsync(run[1], "a", 10);
+        string identity = await run.IdentityAsync(run.All);
+        await IsolationRun.StopAsync(run[3], run[2], run[1]);
+
+        run[1].Kind = run[2].Kind = older;
+        await run.ServeAsync(run[1], run[2]);
+        Assert.Equal(ErrorCode.Ok, await EraseAsync(run[1]));
+        for (int i = 0; i < (isOnlyInOldFiles ? 6 : 1); i++)
+            await run.WriteAsync(run[1], $"b{i}-", 50);
+        await IsolationRun.StopAsync(run[2], run[1]);
+
+        // Release 0.1.1 removes the identity from the commit record.
+        foreach (ProgramMember member in (ProgramMember[])[run[1], run[2]])
+        {
+            if (isOnlyInOldFiles)
+                File.Delete(Directory.GetFiles(member.DataDirectory, "commitRecord", SearchOption.AllDirectories).Single());
+            member.Kind = MemberKind.Own;
+        }
+
+        await run.ServeAsync(run[1], run[2]);
+        await run.WarningAsync(Recovered, run[1], run[2]);
+        await run.ServeAllAsync();
+        Assert.Equal(ErrorCode.BadArguments, await EraseAsync(run[3]));
+        Assert.Equal(identity, await run.IdentityAsync(run.All));
+
+        await IsolationRun.StopAsync(run[3]);
+        run[3].Kind = older;
+        await run.ServeAllAsync();
+        await run.HaveAllWritesAsync(run.All);
+    }
+
+    private static async Task<ErrorCode> EraseAsync(ProgramMember member)
+    {
+        using RawClient client = await RawClient.ConnectAsync(member.Endpoint);
+        return (await client.CallAsync(OpCode.SetData, new SetDataRequest("/zookeeper", "x"u8.ToArray(), -1))).Header.Error;
+    }
+}

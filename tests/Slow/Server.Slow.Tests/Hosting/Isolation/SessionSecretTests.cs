@@ -1,0 +1,97 @@
+using Coordination.Protocol;
+using Coordination.Server.Sessions;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting.Isolation;
+
+/// <summary>Members get the secret at different times, and accept Apache's password only for sessions that were opened without it.</summary>
+public sealed class SessionSecretTests
+{
+    [Fact]
+    public async Task An_ensemble_that_has_always_had_a_secret_never_accepts_Apaches_password()
+    {
+        await using IsolationRun run = new();
+        Array.ForEach(run.All, GiveSecret);
+        await run.ServeAsync(run[1], run[2]);
+        ConnectResponse[] sessions = [await OpenAsync(run[1]), await OpenAsync(run[2])];
+        await run.ServeAllAsync();
+        await AssertProtectedAsync(run, sessions);
+
+        // A replaced disk.
+        await IsolationRun.StopAsync(run[3]);
+        Directory.Delete(Path.Combine(run[3].DataDirectory, "version-2"), recursive: true);
+        File.Delete(Path.Combine(run[3].DataDirectory, "session-passwords"));
+        await run.ServeAllAsync();
+        await AssertProtectedAsync(run, sessions);
+    }
+
+    [Theory]
+    [InlineData(MemberKind.Apache)]
+    [InlineData(MemberKind.Released)]
+    public async Task Sessions_from_before_the_secret_survive_and_later_ones_are_protected(MemberKind kind)
+    {
+        await using IsolationRun run = new(new() { Kinds = [kind, kind, kind] });
+        await run.ServeAllAsync();
+        List<ConnectResponse> older = [await OpenAsync(run[1])];
+        foreach (ProgramMember member in run.All)
+        {
+            // The last member still opens sessions without the secret while the others have it.
+            older.Add(await OpenAsync(run[3]));
+            await IsolationRun.StopAsync(member);
+            member.Kind = MemberKind.Own;
+            GiveSecret(member);
+            await run.ServeAllAsync();
+        }
+
+        await AssertResumesAsync(run, older);
+        await AssertProtectedAsync(run, [await OpenAsync(run[1]), await OpenAsync(run[2]), await OpenAsync(run[3])]);
+    }
+
+    [Fact]
+    public async Task A_session_of_Apache_moves_to_a_member_that_starts_empty_with_a_secret()
+    {
+        await using IsolationRun run = new(new() { Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Own] });
+        await run.ServeAsync(run[1], run[2]);
+        ConnectResponse session = await OpenAsync(run[1]);
+        GiveSecret(run[3]);
+        await run.ServeAllAsync();
+
+        await AssertResumesAsync(run, [session]);
+    }
+
+    private static void GiveSecret(ProgramMember member)
+    {
+        string file = Path.Combine(member.DataDirectory, "..", "secret");
+        File.WriteAllText(file, "a secret that is long enough");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        member.WriteConfiguration();
+        File.AppendAllLines(member.ConfigurationFile, [$"coordination.ensembleSecretFile={Path.GetFullPath(file)}"]);
+    }
+
+    private static async Task<ConnectResponse> OpenAsync(ProgramMember member, long id = 0, byte[]? password = null)
+    {
+        using RawClient client = await RawClient.ConnectAsync(member.Endpoint, 60_000, id, password);
+        return client.Session;
+    }
+
+    private static async Task AssertResumesAsync(IsolationRun run, IEnumerable<ConnectResponse> sessions)
+    {
+        foreach (ConnectResponse session in sessions)
+        {
+            foreach (ProgramMember member in run.All)
+                Assert.Equal(session.SessionId, (await OpenAsync(member, session.SessionId, session.Password)).SessionId);
+        }
+    }
+
+    private static async Task AssertProtectedAsync(IsolationRun run, ConnectResponse[] sessions)
+    {
+        foreach (long id in sessions.Select(static session => session.SessionId))
+        {
+            foreach (ProgramMember member in run.All)
+                Assert.Equal((member.Id, 0L), (member.Id, (await OpenAsync(member, id, SessionPassword.For(id))).SessionId));
+        }
+
+        await AssertResumesAsync(run, sessions);
+    }
+}

@@ -1,0 +1,52 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Server.Tests.Hosting.Isolation;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Memory;
+
+/// <summary>An application that fills the tree does not stop the recipes of another one.</summary>
+public sealed class FullTreeTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(CreateKind.Persistent)]
+    [InlineData(CreateKind.Ephemeral)]
+    public async Task Another_application_still_locks_elects_and_registers(CreateKind kind)
+    {
+        await using IsolationRun run = new(new() { Configuration = new Dictionary<string, string> { ["coordination.memoryLimitInKb"] = "1024" } });
+        (_, ProgramMember follower, _) = await run.ServeAllAsync();
+        await using var filler = CoordinationClient.Create($"{run.Ensemble.ConnectionString}/filler");
+        await using var other = CoordinationClient.Create($"{follower.ConnectionString}/shop");
+        await other.CreateAsync("/settings", cancellationToken: Cancellation);
+
+        // Each attempt also creates a container, and the filler continues long after the first rejection.
+        List<CoordinationException> rejections = [];
+        for (int i = 0; rejections.Count < 2000; i++)
+        {
+            try
+            {
+                await filler.CreateAsync($"/{i}/value", new byte[500], new() { Kind = kind, CreateParents = true }, Cancellation);
+            }
+            catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
+            {
+                rejections.Add(e);
+            }
+        }
+
+        // More cycles than one share holds.
+        for (int i = 0; i < 200; i++)
+            await (await other.CreateLock("/locks/orders/1").AcquireAsync(Hang.Limit, Cancellation)).DisposeAsync();
+        await using IServiceRegistration service = other.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });
+        await using ILeaderLatch latch = other.CreateLeaderLatch("/leaders/scheduler");
+        await using LeaderTerm term = await latch.WaitForLeadershipAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
+        await run.WaitAsync(async () => await other.ExistsAsync("/services/orders/1", Cancellation) is not null, "the service is not registered");
+
+        await using var newcomer = CoordinationClient.Create($"{follower.ConnectionString}/new");
+        CoordinationException noChroot =
+            await Assert.ThrowsAsync<CoordinationException>(async () => await newcomer.CreateAsync("/a", cancellationToken: Cancellation));
+        Assert.All([rejections[0], noChroot], static e => Assert.Matches("memory limit.*disk.*read-only", e.Message));
+    }
+}
