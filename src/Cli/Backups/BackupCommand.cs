@@ -28,7 +28,7 @@ internal sealed class BackupCommand : CliCommand
 
     public override string Remarks =>
         "The backup holds the whole tree at one zxid, including its secrets. It comes from the first AdminServer that can provide one, and "
-        + "needs the superuser or an identity with all permissions on /.";
+        + "needs an identity that coordination.adminUsers admits, usually the superuser.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -157,7 +157,7 @@ internal sealed class BackupCommand : CliCommand
         return response.StatusCode switch
         {
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden =>
-                new(ExitCodes.AccessDenied, $"{reason} A backup needs the superuser, or an identity with all permissions on /."),
+                new(ExitCodes.AccessDenied, $"{reason} A backup needs the superuser, or another identity in coordination.adminUsers."),
             HttpStatusCode.OK or HttpStatusCode.NotFound =>
                 new(ExitCodes.Rejected, $"{reason} A backup needs the AdminServer of Coordination, or of Apache ZooKeeper 3.9 or later."),
             _ => new(ExitCodes.Rejected, reason),

@@ -61,6 +61,7 @@ internal sealed class DoctorCommand : CliCommand
         [
             .. EnsembleChecks.Run(status), .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
             .. SecurityChecks.Certificates(status, options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
+            .. SecurityChecks.AdminUsers(status),
         ];
         if (!status.HasQuorum)
             return (status, findings);

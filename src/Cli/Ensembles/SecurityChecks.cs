@@ -7,7 +7,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The checks of <c>doctor</c> for certificates, encryption and the ACL of the root.</summary>
+/// <summary>The checks of <c>doctor</c> for certificates, encryption, the AdminServer and the ACL of the root.</summary>
 internal static class SecurityChecks
 {
     private const Permissions Changes = Permissions.Write | Permissions.Create | Permissions.Delete | Permissions.Admin;
@@ -52,6 +52,13 @@ internal static class SecurityChecks
                 "Remove the client address from the member list once all clients use TLS.");
         }
     }
+
+    public static IEnumerable<Finding> AdminUsers(EnsembleStatus status) =>
+        from server in status.Servers
+        where ServerChecks.Metric(server, "admin_users") == 0
+        select new Finding(Severity.Error, "admin-users",
+            $"Any client that can change the ACL of / can grant itself snapshot, restore and transfer on {server.Address}.",
+            "Set coordination.adminUsers, for example to super, and restart the server.");
 
     public static async Task<Finding[]> RootAclAsync(
         ICoordinationClient client, CoordinationOptions options, EnsembleStatus status, CancellationToken cancellationToken)

@@ -54,7 +54,8 @@ internal static class ServerChecks
 
         if (Names(static server => server.Metrics.Count == 0) is [_, ..] silent)
         {
-            yield return new(Severity.Note, "skipped", $"Disk space, memory and file descriptors were not checked on {silent}.",
+            yield return new(Severity.Note, "skipped",
+                $"Disk space, memory, file descriptors and AdminServer access were not checked on {silent}.",
                 "Add mntr to 4lw.commands.whitelist.");
         }
 

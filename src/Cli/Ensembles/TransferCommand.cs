@@ -26,7 +26,7 @@ internal sealed class TransferCommand : CliCommand
                 Add(_member);
 
     public override string Remarks =>
-        "The command needs the AdminServer of any member, and the superuser or an identity with all permissions on /.";
+        "The command needs the AdminServer of any member, and an identity that coordination.adminUsers admits, usually the superuser.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -102,7 +102,7 @@ internal sealed class TransferCommand : CliCommand
     {
         { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } => new(
             ExitCodes.AccessDenied,
-            "The AdminServer denied the transfer. Use --user or --tls-cert for the superuser, or an identity with all permissions on /."),
+            "The AdminServer denied the transfer. Use --user or --tls-cert for the superuser, or an identity in coordination.adminUsers."),
         _ when answer.Status is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound
             || answer.Reply?.Error?.StartsWith("Unknown command", StringComparison.Ordinal) == true => new(
             ExitCodes.Rejected,

@@ -123,10 +123,11 @@ internal static class EnsembleFiles
             coordination.ensembleSecretFile={keys}/secret
             4lw.commands.whitelist=srvr,ruok,mntr,conf
 
-            # The AdminServer admits only the administrator and the members.
+            # The AdminServer admits only the administrator and the members. Only the administrator may run its protected commands.
             admin.serverPort={member.Ports.Admin}{Loopback("admin.serverAddress")}
             admin.forceHttps=true
             admin.needClientAuth=true
+            coordination.adminUsers=super
             admin.rateLimiterIntervalInMS=0
 
             # Members authenticate each other with TLS.

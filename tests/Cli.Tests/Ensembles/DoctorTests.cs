@@ -33,6 +33,20 @@ public sealed class DoctorTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_AdminServer_without_named_users_is_an_error(bool isNamed)
+    {
+        await using TestTool tool = await TestTool.StartAsync(
+            new() { Configure = options => (options.Admin.Port, options.Admin.Users) = (0, isNamed ? ["super"] : []) });
+
+        JsonElement findings = (await tool.RunAsync("doctor", "--json")).Json.GetProperty("findings");
+
+        Assert.Equal(isNamed ? 0 : 1, findings.EnumerateArray().Count(static finding =>
+            (finding.GetProperty("check").GetString(), finding.GetProperty("severity").GetString()) == ("admin-users", "error")));
+    }
+
+    [Theory]
     [InlineData("disk Error", "disk_free_bytes=1000000000 disk_total_bytes=100000000000")]
     [InlineData("disk Warning", "disk_free_bytes=5000000000 disk_total_bytes=100000000000")]
     [InlineData("", "disk_free_bytes=50000000000 disk_total_bytes=1000000000000")]

@@ -19,6 +19,7 @@ public sealed class InitTests
             ServerConfiguration read = ServerConfiguration.Read(
                 Path.Combine(directory, $"member-{id}", "zoo.cfg"), [], new Dictionary<string, string>());
             Assert.Empty(read.Warnings);
+            Assert.Equal(["super"], read.Options.Admin.Users);
             Assert.Equal((id, 2280 + id, false), (read.Options.Ensemble.MyId, read.Options.Tls.Port, read.Options.PlainPort));
         }
 

@@ -71,6 +71,44 @@ public sealed class AdminSecurityTests : IDisposable
         Assert.NotEqual("0", (await server.Host.MntrAsync())["zk_packets_received"]);
         Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync(Reset, "Digest  ops:pw")).Status);
         Assert.Equal("0", (await server.Host.MntrAsync())["zk_packets_received"]);
+        Assert.Contains(server.Log, static line => line.StartsWith("762 ", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true, HttpStatusCode.OK)]
+    [InlineData(false, HttpStatusCode.Forbidden)]
+    public async Task Only_the_named_users_are_admitted_whatever_the_ACL_says(bool namesSuper, HttpStatusCode super)
+    {
+        CoordinationServerOptions options = Options();
+        options.Security.SkipAccessLists = true;
+        options.Admin.Users = [$"digest:{DigestIdentity.Create("ops", "pw")}", namesSuper ? "super" : "x509:CN=ops,O=Example"];
+        await using TestServer server = await TestServer.StartAsync(options);
+        await SetRootAclAsync(server, new Acl(Permissions.All, "digest", DigestIdentity.Create("app", "pw")));
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await server.Host.GetAsync("/commands/snapshot", "digest app:pw")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await server.Host.GetAsync(Reset, "digest ops:wrong")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync(Reset, "digest ops:pw")).Status);
+        Assert.Equal(super, (await server.Host.GetAsync(Reset, Super)).Status);
+        Assert.DoesNotContain(DigestIdentity.Create("ops", "pw"), (await server.Host.GetAsync("/commands/sysp")).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(server.Log, static line => line.StartsWith("762 ", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("ops")]
+    [InlineData("digest:ops")]
+    [InlineData("digest:ops:opensesame12")]
+    [InlineData("super,digest:ops:sesame")]
+    [InlineData("world:anyone")]
+    [InlineData("x509:")]
+    [InlineData("x509:CN=ops, O=Example")]
+    public void A_user_that_could_never_match_stops_the_start(string user)
+    {
+        CoordinationServerOptions options = Options();
+        options.Admin.Users = ["super", user];
+
+        string message = Assert.Throws<ServerConfigurationException>(options.Validate).Message;
+        Assert.Contains("entry 2 of coordination.adminUsers", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -87,16 +125,19 @@ public sealed class AdminSecurityTests : IDisposable
         Assert.Equal(plain, (await server.Host.GetAsync("/commands/ruok")).Status);
     }
 
-    [Fact]
-    public async Task A_client_certificate_must_be_trusted_and_is_an_identity()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_certificate_must_be_trusted_and_is_an_identity(bool isNamed)
     {
         using TestAuthority authority = new();
         using TestAuthority other = new();
         CoordinationServerOptions options = Options(authority);
         (options.Admin.ForceHttps, options.Admin.RequireClientCertificate) = (true, true);
         (options.Tls.Port, options.Tls.Certificate, options.Tls.ClientCertificates) = (0, options.QuorumTls.Certificate, ClientCertificates.None);
+        options.Admin.Users = isNamed ? ["x509:CN=ops"] : [];
         await using TestServer server = await TestServer.StartAsync(options);
-        await SetRootAclAsync(server, new Acl(Permissions.All, "x509", "CN=ops"));
+        await SetRootAclAsync(server, new Acl(Permissions.All, "x509", isNamed ? "CN=app" : "CN=ops"));
 
         await Assert.ThrowsAsync<HttpRequestException>(() => GetSecurelyAsync(server, authority, null, "/commands/ruok"));
         await Assert.ThrowsAsync<HttpRequestException>(() => GetSecurelyAsync(server, authority, other.Issue("CN=ops"), "/commands/ruok"));

@@ -38,6 +38,7 @@ db.autocreate={{ include "coordination.bootstrap" . }}
 coordination.retainHistoryInMinutes={{ int64 .Values.retainHistoryInMinutes }}
 4lw.commands.whitelist=srvr,ruok,mntr,conf
 admin.serverPort={{ .Values.ports.admin }}
+coordination.adminUsers=super
 admin.snapshot.enabled={{ not (empty .Values.superuser.existingSecret) }}
 admin.restore.enabled=false
 metricsProvider.httpPort={{ .Values.ports.metrics }}

@@ -11,9 +11,9 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Decides who may run a command that changes the server or returns the tree: the superuser, or a digest or x509 identity to which the ACL
-/// of <c>/</c> grants all permissions. Unlike in Apache, <c>world</c> and <c>ip</c> entries and <c>skipACL</c> do not count, because they
-/// would admit a caller who has proved nothing.
+/// Decides who may run a command that changes the server or returns the tree: the identities in <c>coordination.adminUsers</c>. Without that
+/// setting, it admits the superuser, or a digest or x509 identity to which the ACL of <c>/</c> grants all permissions. Unlike in Apache,
+/// <c>world</c> and <c>ip</c> entries and <c>skipACL</c> do not count, because they would admit a caller who has proved nothing.
 /// </summary>
 internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
 {
@@ -54,6 +54,12 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
 
     private bool IsAuthorized(Identities identities)
     {
+        if (server.Options.Admin.Users is [_, ..] users)
+        {
+            return users.Any(user =>
+                user.Split(':', 2) is [var scheme, var id] ? identities.Contains(new Identity(scheme, id)) : identities.PassesEverything);
+        }
+
         DataTree tree = server.State.Tree;
         Acl[] named = Array.FindAll(
             tree.Acls.Get(tree.Find("/")!.Value.AclId), static entry => entry.Scheme is DigestScheme or AccessControl.X509Scheme);

@@ -32,6 +32,8 @@ internal sealed class HttpEndpoints
             _certificates = new TlsCertificates(server.Options.QuorumTls.ForHttps(admin.RequireClientCertificate), log, time);
         if (admin.IsOn)
         {
+            if (admin.Users.Count == 0)
+                _log.UsersNotSet();
             _admin = new AdminServer(server, loop, status, new AdminAuthorizer(server, _log), new BackupCommands(backups, admin));
             HttpsConnections? https = _certificates is null ? null : new(_certificates, acceptsPlainText: !admin.ForceHttps, _log, time);
             _adminPort = new HttpPort(

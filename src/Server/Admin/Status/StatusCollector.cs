@@ -25,6 +25,8 @@ internal static class StatusCollector
             EnsembleMetrics.Add(metrics, peer, server.Metrics.Replication);
         metrics.Gauge("ready", notReady is null ? 1 : 0);
         metrics.Gauge("uptime", server.UptimeMilliseconds);
+        if (server.Options.Admin.IsOn)
+            metrics.Gauge("admin_users", server.Options.Admin.Users.Count);
 
         // A server that has failed takes no snapshot. The Prometheus endpoint reports 1 for it.
         metrics.Counter("unrecoverable_error_count", 0);

@@ -1,4 +1,7 @@
+using System.Buffers.Text;
 using System.Net;
+using System.Security.Cryptography;
+using Coordination.Server.Operations;
 
 namespace Coordination.Server.Configuration;
 
@@ -28,6 +31,11 @@ internal static class AdminSettings
             "Whether the AdminServer accepts HTTPS as well as HTTP."),
         Setting.Switch("admin.needClientAuth", o => o.Admin.RequireClientCertificate, (o, v) => o.Admin.RequireClientCertificate = v,
             "Whether an HTTPS client must present a certificate that `ssl.quorum.trustStore.location` trusts."),
+        Setting.Secret("coordination.adminUsers", o => string.Join(';', o.Admin.Users),
+            (o, v) => o.Admin.Users = v?.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [],
+            "Who may run the [protected commands](admin-server.md#authorization): `super`, `digest:user:hash` or `x509:subject`, separated "
+            + "by semicolons.")
+            with { Default = "the superuser, and identities with all permissions on `/`" },
         Setting.Switch("admin.snapshot.enabled", o => o.Admin.AllowSnapshot, (o, v) => o.Admin.AllowSnapshot = v,
             "Whether an authorized caller can run the `snapshot` command."),
         Setting.Switch("admin.restore.enabled", o => o.Admin.AllowRestore, (o, v) => o.Admin.AllowRestore = v,
@@ -62,6 +70,16 @@ internal static class AdminSettings
         options.Prometheus.UnknownProvider = name is PrometheusProvider or DefaultProvider or NullProvider ? null : name;
     }
 
+    private static bool IsUser(string entry, ServerSecurityOptions security) => entry.Split(':', 2) switch
+    {
+        [AccessControl.SuperScheme] => true,
+        ["digest", var id] => id.Split(':') is [[_, ..], var hash] && Base64.IsValid(hash, out int length)
+            && length == CryptographicOperations.HashData(security.DigestAlgorithm, ReadOnlySpan<byte>.Empty).Length,
+        [AccessControl.X509Scheme, [_, ..] subject] => DistinguishedNameText.IsValid(subject)
+            && !subject.Replace("\\,", "", StringComparison.Ordinal).Contains(", ", StringComparison.Ordinal),
+        _ => false,
+    };
+
     private static void Check(CoordinationServerOptions options, ConfigurationReport report)
     {
         AdminServerOptions admin = options.Admin;
@@ -69,6 +87,14 @@ internal static class AdminSettings
             report.Warn($"metricsProvider.className={name} has no effect: the server cannot load Java classes. Use {PrometheusProvider} or mntr");
         if (!admin.IsOn)
             return;
+
+        // The message does not quote the entry, which may contain a password.
+        foreach ((int index, string user) in admin.Users.Index())
+        {
+            report.Require(IsUser(user, options.Security),
+                $"entry {index + 1} of coordination.adminUsers must be super, digest:user:hash (not a password) or x509:subject (no "
+                + "space after a comma). Separate the entries with semicolons");
+        }
 
         report.Require(!admin.UsesTls || options.QuorumTls.HasCertificate,
             $"admin.{(admin.ForceHttps ? "forceHttps" : "portUnification")} requires a certificate: set ssl.quorum.keyStore.location");

@@ -43,6 +43,7 @@ public sealed class DeploymentTests : IAsyncDisposable
         string[] set = Find(manifests, @"kind: StatefulSet\s+metadata:\s+name: (\S+)[\s\S]+?serviceName: (\S+)[\s\S]+?start: (\d+)").Single();
         string idVariable = Find(manifests, @"- name: (\w+)\s+valueFrom:\s+fieldRef:\s+fieldPath: .*pod-index").Single()[0];
         Assert.Equal("1", set[2]);
+        Assert.Contains("\ncoordination.adminUsers=super\n", configuration, StringComparison.Ordinal);
         Assert.Single(Find(manifests, $@"name: {set[1]}\n[\s\S]+?clusterIP: None[^-]+?publishNotReadyAddresses: true"));
         Assert.Contains("podManagementPolicy: Parallel", manifests, StringComparison.Ordinal);
 

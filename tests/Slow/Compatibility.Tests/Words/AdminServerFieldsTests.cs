@@ -49,7 +49,7 @@ public sealed partial class AdminServerFieldsTests
         }
 
         (string theirMonitor, string ourMonitor) = await BothAsync("/monitor");
-        string[] ownKeys = ["ready", "unread_bytes", "disk_rejected_writes", "fsync_threshold_exceed_count", "memory_"];
+        string[] ownKeys = ["ready", "unread_bytes", "disk_rejected_writes", "fsync_threshold_exceed_count", "memory_", "admin_users"];
         Assert.Equal([], Shape(ourMonitor).Except(Shape(theirMonitor))
             .Where(line => !ownKeys.Any(key => line.Contains($"\"{key}", StringComparison.Ordinal))));
         foreach (string key in (string[])["znode_count", "watch_count", "approximate_data_size", "sum_a_write_per_namespace", "server_state"])
