@@ -31,6 +31,8 @@ internal static class ChrootCreator
             // An ancestor that another client created as a container may just have been reaped.
             if (error == ErrorCode.NoNode)
                 slash = 0;
+            else if (error == ErrorCode.NotReadOnly)
+                throw new CoordinationException(error, $"Cannot create the chroot znode {part}: {error}. {Refusal.WriteRejectedCauses}");
             else if (error is not (ErrorCode.Ok or ErrorCode.NodeExists or ErrorCode.NoAuth))
                 throw new CoordinationException(error, $"Cannot create the chroot znode {part}: the server returned {error}.");
         }

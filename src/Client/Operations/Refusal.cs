@@ -8,6 +8,11 @@ internal static class Refusal
     /// <summary>The message of every exception that reports rejected credentials.</summary>
     public const string CredentialsRejected = "The server rejected the client's credentials. Correct them and create a new client.";
 
+    /// <summary>Explains <see cref="ErrorCode.NotReadOnly"/>. The response does not say which cause applies.</summary>
+    public const string WriteRejectedCauses =
+        "Either the tree has reached the server's memory limit, the server's disk is nearly full, or the server has no quorum and is in "
+        + "read-only mode. Run 'coordination doctor' or read the server's log to find out which.";
+
     /// <summary>The oldest supported ZooKeeper version. It is the first that returns a stat from a create and can remove watches.</summary>
     public static readonly Version OldestServer = new(3, 5);
 
@@ -24,6 +29,10 @@ internal static class Refusal
         ErrorCode.Unimplemented => Unknown(operation, path),
         ErrorCode.ThrottledOp => new CoordinationException(
             error, $"The server is overloaded and throttled the '{operation}' operation on {path}. It had no effect. Retry later.", path),
+        ErrorCode.NotReadOnly => new CoordinationException(
+            error, $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). {WriteRejectedCauses}", path),
+        ErrorCode.BadArguments when operation == "set" && path.Value == RestoredHistory.IdentityPath => new CoordinationException(
+            error, $"Cannot set {path}, because it is reserved for the identity of the ensemble. Use another znode.", path),
         ErrorCode.InvalidAcl => new CoordinationException(
             error,
             $"The server rejected the ACL of the '{operation}' operation on {path} as invalid. Check its entries. "

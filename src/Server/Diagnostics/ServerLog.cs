@@ -239,6 +239,12 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
                     if (Mask.Has(TraceMask.Session))
                         LogTrace(logger, fact.Kind, fact.Id, fact.Detail);
                     break;
+                case TraceKind.IdentityRecovered:
+                    IdentityLog.LogIdentityRecovered(logger);
+                    break;
+                case TraceKind.IdentityLost:
+                    IdentityLog.LogIdentityLost(logger);
+                    break;
                 case TraceKind.ServiceChanged:
                     LogService(logger, fact.Detail);
                     break;

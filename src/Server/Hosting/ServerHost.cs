@@ -53,7 +53,7 @@ internal sealed class ServerHost : IAsyncDisposable
         {
             Replica replica = _member is null
                 ? ReplicaRecovery.Run(_storage, options, clock, _log, _metrics)
-                : ReplicaRecovery.Run(_member.Store, _member.Settings, _member.SeatFor, options, clock, _log, _metrics);
+                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, _member.SeatFor, options, clock, _log, _metrics);
             ExpectedData.Confirm(disk, storage);
             disk.Started();
 

@@ -66,7 +66,9 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             return new ErrorTransaction(ErrorCode.QuotaExceeded);
         if (pending.Room.TakeChange(path, request.Data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
-        if (!pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl))
+
+        bool isTemporary = type == OpCode.CreateContainer || IsEphemeral(type, mode);
+        if (!pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl, isTemporary ? caller.SessionId : null))
             return new ErrorTransaction(GrowthGuard.Refusal);
 
         return Plan(type, path, acl, unchecked(cversion + 1), request, pending, caller);

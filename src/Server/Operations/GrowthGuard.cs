@@ -22,6 +22,9 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     /// <summary>Called for each rejected write.</summary>
     public Action? Rejected { get; init; }
 
+    /// <summary>The space above the limit.</summary>
+    public GrowthReserve Reserve { get; init; } = new(0);
+
     /// <summary>The net growth of the request that is being validated.</summary>
     public long RequestBytes { get; private set; }
 
@@ -36,11 +39,19 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
         }
 
         _zxid = zxid;
+        Reserve.Begin();
     }
 
     /// <summary>Counts a new znode, if it fits.</summary>
-    public bool TryCreate(string path, int dataLength, Acl[] acl) =>
-        TryChange(DataTree.MemoryOf(path, dataLength) + tree.Acls.GrowthBy(acl));
+    /// <param name="path">The path.</param>
+    /// <param name="dataLength">The length of the data.</param>
+    /// <param name="acl">The ACL.</param>
+    /// <param name="session">The caller's session if the znode is ephemeral or a container; otherwise null.</param>
+    public bool TryCreate(string path, int dataLength, Acl[] acl, long? session)
+    {
+        long bytes = DataTree.MemoryOf(path, dataLength) + tree.Acls.GrowthBy(acl);
+        return TryChange(bytes, session is { } id && Reserve.TryRequest(id, path, bytes));
+    }
 
     /// <summary>Counts new data, if it fits.</summary>
     public bool TrySetData(int oldLength, int newLength) => TryChange(newLength - oldLength);
@@ -49,7 +60,11 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     public bool TrySetAcl(Acl[] acl) => TryChange(tree.Acls.GrowthBy(acl));
 
     /// <summary>Counts a deleted znode.</summary>
-    public void Delete(string path, int dataLength) => RequestBytes -= DataTree.MemoryOf(path, dataLength);
+    public void Delete(string path, int dataLength)
+    {
+        RequestBytes -= DataTree.MemoryOf(path, dataLength);
+        Reserve.Release(path);
+    }
 
     /// <summary>A multi is checked by its net growth, so every part is accepted until <see cref="TryKeepMulti"/>.</summary>
     public void BeginMulti() => _inMulti = true;
@@ -62,7 +77,11 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     }
 
     /// <summary>Forgets the parts of a multi that failed.</summary>
-    public void RollBackMulti() => (_inMulti, RequestBytes) = (false, 0);
+    public void RollBackMulti()
+    {
+        (_inMulti, RequestBytes) = (false, 0);
+        Reserve.RollBack();
+    }
 
     /// <summary>The tree now includes every transaction up to this zxid.</summary>
     public void Settle(Zxid zxid)
@@ -73,8 +92,10 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
             RequestBytes = 0;
     }
 
-    private bool TryChange(long bytes)
+    private bool TryChange(long bytes, bool mayUseReserve = false)
     {
+        if (bytes > 0 && !mayUseReserve)
+            Reserve.Disqualify();
         if (!_inMulti && !Accepts(bytes))
             return false;
 
@@ -84,7 +105,8 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
 
     private bool Accepts(long growth)
     {
-        if (growth <= 0 || tree.MemoryBytes + _proposedBytes + growth <= limit)
+        long size = tree.MemoryBytes + _proposedBytes + growth;
+        if (growth <= 0 || size <= limit || Reserve.TryGrant(excess: size - limit))
             return true;
 
         Rejected?.Invoke();

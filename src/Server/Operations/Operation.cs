@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tree;
 using Coordination.Server.Watches;
@@ -30,6 +31,9 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
 
     /// <summary>The watches, or null during log replay, when no client is connected.</summary>
     public WatchTable? Watches { get; } = watches;
+
+    /// <summary>The last identity that a transaction overwrote. Apache ZooKeeper and releases up to 0.1.1 commit such writes.</summary>
+    public IdentityView FormerIdentity { get; set; }
 
     /// <summary>The results of the parts of the most recently applied multi.</summary>
     public List<MultiResult> MultiResults { get; } = [];

@@ -43,6 +43,8 @@ internal readonly struct ZnodeView(DataTree tree, Znode? committed, PendingZnode
 
     public PersistedStat Stat => pending?.Stat ?? committed!.Value.Stat;
 
+    public ZnodeData Data => pending?.Data ?? committed!.Value.Data;
+
     public int DataLength => pending?.Data.Length ?? committed!.Value.Data.Length;
 
     public int ChildCount => pending?.ChildCount ?? committed!.Value.ChildCount;

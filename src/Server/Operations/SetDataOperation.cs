@@ -24,6 +24,8 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
             return new ErrorTransaction(ErrorCode.NoNode);
         if (!AccessControl.Allows(znode.Acl, Permissions.Write, caller.Identities))
             return new ErrorTransaction(ErrorCode.NoAuth);
+        if (path == IdentityZnode.Path && !IdentityZnode.MaySet(znode, data, pending))
+            return new ErrorTransaction(ErrorCode.BadArguments);
 
         if (!pending.Quotas.AllowsSet(path, znode, data?.Length ?? 0, pending.Time))
             return new ErrorTransaction(ErrorCode.QuotaExceeded);
@@ -45,6 +47,9 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
     public override OperationResult Apply(in TransactionHeader header, TransactionRecord record, CommittedState state)
     {
         var set = (SetDataTransaction)record;
+        if (set.Path == IdentityZnode.Path && IdentityZnode.Read(state.Tree, header.Zxid) is var former && former.Id != Guid.Empty)
+            state.FormerIdentity = former;
+
         int before = state.Quotas.IsEmpty ? 0 : state.Tree.Find(set.Path)?.Data.Length ?? 0;
         if (state.Tree.SetData(set.Path, set.Data, set.Version, header.Zxid, header.Time) is not { } znode)
             return new OperationResult(ErrorCode.NoNode);

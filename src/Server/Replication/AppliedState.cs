@@ -38,7 +38,10 @@ internal sealed class AppliedState
     [MemberNotNull(nameof(State), nameof(Digests))]
     public void Replace(RecoveredState recovered)
     {
-        State = new CommittedState(recovered.Tree, recovered.Sessions, recovered.Quotas, new WatchTable { Limits = _options.Watches });
+        State = new CommittedState(recovered.Tree, recovered.Sessions, recovered.Quotas, new WatchTable { Limits = _options.Watches })
+        {
+            FormerIdentity = recovered.FormerIdentity,
+        };
         Digests = recovered.Digests;
         LastProcessed = recovered.LastZxid;
     }

@@ -1,5 +1,3 @@
-using System.Buffers.Text;
-using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Operations;
@@ -8,47 +6,51 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The identity of an ensemble is the first value ever written to <c>/zookeeper</c>. Every kind of member replicates that value and keeps it
-/// in its snapshots, so it is chosen only once, also in a mixed ensemble. A later value, such as one copied from another ensemble, is no
-/// identity.
+/// The identity of an ensemble is the value of <c>/zookeeper</c>. Every kind of member replicates that value and keeps it in its snapshots,
+/// so it is chosen only once, also in a mixed ensemble.
 /// </summary>
 internal static class EnsembleIdentity
 {
-    private const string Path = RestoredHistory.IdentityPath;
+    private const string Path = IdentityZnode.Path;
     private const int ChosenVersion = RestoredHistory.IdentityVersion;
 
-    private static ReadOnlySpan<byte> Prefix => "ensemble="u8;
+    /// <inheritdoc cref="IdentityZnode.Read"/>
+    public static IdentityView Read(DataTree tree, Zxid treeAt) => IdentityZnode.Read(tree, treeAt);
 
-    /// <summary>Reads the identity from a tree whose last transaction is <paramref name="treeAt"/>.</summary>
-    public static IdentityView Read(DataTree tree, Zxid treeAt)
-    {
-        if (tree.Find(Path) is not { } znode)
-            return default;
-
-        PersistedStat stat = znode.Stat;
-        if (stat.Version == 0 && znode.Data.Length == 0)
-            return new IdentityView(IsKnown: true, Guid.Empty, Zxid.Zero, treeAt);
-
-        ReadOnlySpan<byte> data = znode.Data.Span;
-        return stat.Version == ChosenVersion && data.StartsWith(Prefix) && Utf8Parser.TryParse(data[Prefix.Length..], out Guid id, out _, 'N')
-            ? new IdentityView(IsKnown: true, id, new Zxid(stat.Mzxid), treeAt)
-            : default;
-    }
+    /// <summary>Reads the identity from the tree, or returns the one that a client has overwritten.</summary>
+    public static IdentityView Recall(CommittedState state, Zxid treeAt) =>
+        Read(state.Tree, treeAt) is var tree && (tree.IsKnown || !state.FormerIdentity.IsKnown)
+            ? tree
+            : state.FormerIdentity with { TreeAt = treeAt };
 
     /// <summary>Prepares the transaction that chooses an identity; null if the znode has been written before.</summary>
-    public static TransactionRecord? TryChoose(Guid id, PendingChanges pending)
+    public static TransactionRecord? TryChoose(Guid id, PendingChanges pending) =>
+        pending.Find(Path) is { Exists: true, Stat.Version: 0 } ? Set(IdentityZnode.FirstValue(id), ChosenVersion, pending) : null;
+
+    /// <summary>
+    /// Prepares the transaction that replaces a client's value with the identity. The version goes up, because a client would take a new
+    /// first value for a restore.
+    /// </summary>
+    /// <param name="former">The identity that was overwritten, or <see cref="Guid.Empty"/> if this member does not know one.</param>
+    /// <param name="unused">A new identity.</param>
+    /// <param name="pending">The leader's tree.</param>
+    /// <returns>Null if an unknown identity may have existed. A new one would lock out the members that still have it.</returns>
+    public static TransactionRecord? TryRecover(Guid former, Guid unused, PendingChanges pending)
     {
         ZnodeView znode = pending.Find(Path);
-        if (!znode.Exists || znode.Stat.Version != 0)
+        if (!znode.Exists || (former == Guid.Empty && znode.Stat.Version != ChosenVersion))
             return null;
 
-        byte[] data = ValueOf(id);
-        pending.SetData(znode, data, ChosenVersion);
-        return new SetDataTransaction(OpCode.SetData, Path, data, ChosenVersion);
+        return Set(IdentityZnode.LaterValue(former == Guid.Empty ? unused : former, pending.Zxid), znode.Stat.Version + 1, pending);
     }
 
     /// <summary>The transaction that gives a restored tree a new identity, whatever the znode held before.</summary>
-    public static TransactionRecord Replace(Guid id) => new SetDataTransaction(OpCode.SetData, Path, ValueOf(id), ChosenVersion);
+    public static TransactionRecord Replace(Guid id) =>
+        new SetDataTransaction(OpCode.SetData, Path, IdentityZnode.FirstValue(id), ChosenVersion);
 
-    private static byte[] ValueOf(Guid id) => [.. Prefix, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
+    private static SetDataTransaction Set(byte[] data, int version, PendingChanges pending)
+    {
+        pending.SetData(pending.Find(Path), data, version);
+        return new SetDataTransaction(OpCode.SetData, Path, data, version);
+    }
 }

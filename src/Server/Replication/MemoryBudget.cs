@@ -17,6 +17,9 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for the tree.</summary>
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
 
+    /// <summary>What locks, elections and registrations may add to a full tree.</summary>
+    public long ReserveBytes => Limit == long.MaxValue ? 0 : Math.Max(TreeBytes / 32, 256 << 10);
+
     /// <summary>The limit for <see cref="Replica.BytesInFlight"/>. The leader holds this much for each member that has writers.</summary>
     public long InFlightBytes => Math.Min(Unit / 2, 128 << 20);
 

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tree;
@@ -32,6 +33,13 @@ internal sealed class RecoveredState
     public SessionTable Sessions { get; } = new();
 
     public QuotaTable Quotas { get; }
+
+    /// <inheritdoc cref="CommittedState.FormerIdentity"/>
+    public IdentityView FormerIdentity
+    {
+        get => _state.FormerIdentity;
+        set => _state.FormerIdentity = value;
+    }
 
     /// <summary>The last transaction that the state contains.</summary>
     public Zxid LastZxid { get; private set; }

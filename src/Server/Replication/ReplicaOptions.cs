@@ -67,6 +67,9 @@ internal sealed record ReplicaOptions
     /// </summary>
     public long MaxTreeBytes { get; init; } = long.MaxValue;
 
+    /// <summary>How far small ephemeral znodes and containers may exceed <see cref="MaxTreeBytes"/>.</summary>
+    public long TreeReserveBytes { get; init; }
+
     /// <summary>The limit for the paths of a session's ephemeral znodes, which its closeSession transaction lists.</summary>
     public long MaxEphemeralBytes { get; init; } = 0xfffff;
 
@@ -100,6 +103,12 @@ internal sealed record ReplicaOptions
     public bool LeaderServes { get; init; } = true;
 
     public SessionPasswords Passwords { get; init; } = SessionPasswords.AsApache;
+
+    /// <summary>
+    /// Whether an id has the time at which its session opens, instead of the server's start time. Members that got the secret at different
+    /// times need that to tell which sessions are older than the secret.
+    /// </summary>
+    public bool SessionIdsFollowClock { get; init; }
 
     public int EffectiveMinSessionTimeout => MinSessionTimeoutMilliseconds < 0 ? 2 * TickMilliseconds : MinSessionTimeoutMilliseconds;
 

@@ -69,6 +69,12 @@ internal enum TraceKind
     /// <summary>A transaction's digest differs from the tree's, so this member's tree or the leader's is damaged.</summary>
     DigestMismatch,
 
+    /// <summary>The leader has replaced a client's value in <c>/zookeeper</c> with the ensemble's identity.</summary>
+    IdentityRecovered,
+
+    /// <summary>A client has written to <c>/zookeeper</c>, and the leader does not know the identity that it held.</summary>
+    IdentityLost,
+
     /// <summary>The server has started or stopped serving clients.</summary>
     ServiceChanged,
     Note,

@@ -13,12 +13,16 @@ internal sealed class SessionIds
     /// <param name="seedMilliseconds">A clock reading that is higher at every start of this server.</param>
     public SessionIds(byte serverId, long seedMilliseconds)
     {
-        _next = unchecked(((long)serverId << 56) | (long)((ulong)(seedMilliseconds << 24) >> 8));
+        _next = First(serverId, seedMilliseconds);
 
         // Long.MIN_VALUE marks containers.
         if (_next == long.MinValue)
             _next++;
     }
+
+    /// <summary>The lowest id of a server at a clock reading.</summary>
+    public static long First(byte serverId, long milliseconds) =>
+        unchecked(((long)serverId << 56) | (long)((ulong)(milliseconds << 24) >> 8));
 
     /// <summary>The next id.</summary>
     public long Next() => unchecked(_next++);

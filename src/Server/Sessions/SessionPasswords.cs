@@ -9,6 +9,12 @@ namespace Coordination.Server.Sessions;
 /// </summary>
 internal sealed class SessionPasswords
 {
+    /// <summary>
+    /// The Unix time of <see cref="KeyedFrom"/> on a server that has always had the secret: the start of 2020. Coordination puts the wall
+    /// clock into its ids, so none is older. Apache puts the machine's uptime there, so its sessions still count as older.
+    /// </summary>
+    public const long AlwaysKeyedMilliseconds = 1_577_836_800_000;
+
     /// <summary>Passwords as Apache's servers compute them.</summary>
     public static readonly SessionPasswords AsApache = new();
 
@@ -69,9 +75,9 @@ internal sealed class SessionPasswords
 
     /// <summary>
     /// Whether a session predates the secret. One server's ids increase, and on a standalone server any id from another server is older. If
-    /// several servers share the secret, the timestamps in the ids are compared.
+    /// several servers share the secret, or this one has always had it, the timestamps in the ids are compared.
     /// </summary>
-    private bool IsOlder(long sessionId) => AreShared
+    private bool IsOlder(long sessionId) => AreShared || (KeyedFrom & WithoutServer) == SessionIds.First(0, AlwaysKeyedMilliseconds)
         ? (sessionId & WithoutServer) < (KeyedFrom & WithoutServer)
         : sessionId >> 56 != KeyedFrom >> 56 || sessionId < KeyedFrom;
 

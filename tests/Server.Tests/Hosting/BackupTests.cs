@@ -159,6 +159,19 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_snapshot_of_a_tree_that_uses_its_reserve_is_restored()
+    {
+        await using TestServer server = await StartAsync(configure: static options => options.MemoryLimit = 1 << 20);
+        using RawClient client = await server.ConnectAsync();
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/large", new byte[128_000])).Header.Error);
+        for (int i = 0; i < 3; i++)
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/lock{i}", new byte[3000], CreateMode.Ephemeral)).Header.Error);
+
+        (Zxid taken, byte[] file) = await server.Host.SnapshotAsync();
+        Assert.True(await server.Host.RestoreAsync(file) > taken);
+    }
+
+    [Fact]
     public async Task A_full_disk_fails_both_commands_and_the_server_continues_with_its_data()
     {
         LinuxOnly.Require();

@@ -80,6 +80,27 @@ public sealed class SessionPasswordTests
         Assert.Equal(0, Reattach(driver, client.SessionId, SessionPassword.For(client.SessionId)).SessionId);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_server_that_has_always_had_the_secret_takes_only_Apaches_sessions_for_older(bool isMember)
+    {
+        SessionPasswords keyed = new(Secret, SessionIds.First(3, SessionPasswords.AlwaysKeyedMilliseconds)) { AreShared = isMember };
+        long own = SessionIds.First(1, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds());
+        long apache = SessionIds.First(1, (long)TimeSpan.FromDays(3000).TotalMilliseconds);
+
+        Assert.False(keyed.Matches(own, SessionPassword.For(own)));
+        Assert.True(keyed.Matches(apache, SessionPassword.For(apache)));
+    }
+
+    [Fact]
+    public void The_ids_of_server_255_begin_with_its_number()
+    {
+        ReplicaDriver driver = new(new ReplicaOptions { ServerId = 255, SessionIdSeedMilliseconds = 1 });
+
+        Assert.Equal(SessionIds.First(255, 1), driver.Connect().SessionId);
+    }
+
     [Fact]
     public void Guesses_do_not_hit()
     {

@@ -44,7 +44,8 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
     /// <summary>Input: the tree has changed. A damaged member starts with an empty tree, which says less than its record.</summary>
     public void See(in IdentityView tree)
     {
-        if (!IsSuspect || tree.TreeAt != Zxid.Zero)
+        // A tree whose identity a client has overwritten says nothing, so the member keeps what it knows.
+        if (tree.IsKnown ? !IsSuspect || tree.TreeAt != Zxid.Zero : !IsSuspect && !Identity.IsCommitted)
             _identity = tree;
     }
 

@@ -18,7 +18,12 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     /// <summary>When the next global session may expire.</summary>
     public long NextDeadline => _expiry.NextDeadline;
 
-    public long NextId() => _ids.Next();
+    public long NextId()
+    {
+        if (context.Options.SessionIdsFollowClock)
+            _ids.SkipPast(SessionIds.First(context.Options.ServerId, context.Time.WallMilliseconds) - 1);
+        return _ids.Next();
+    }
 
     /// <summary>
     /// Protects against a clock that was set back. A new id must not be in use. Nor may it look older than the session secret, because it
@@ -26,7 +31,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     /// </summary>
     public void SkipUsedIds()
     {
-        _ids.SkipPast(context.Options.Passwords.KeyedFrom - 1);
+        if (context.Options.Passwords.KeyedFrom != 0)
+            _ids.SkipPast(context.Options.Passwords.KeyedFrom - 1);
         foreach (Session session in applied.State.Sessions.Ordered())
             _ids.SkipPast(session.Id);
     }

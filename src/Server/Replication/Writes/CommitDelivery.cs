@@ -62,7 +62,7 @@ internal sealed class CommitDelivery(
     /// <summary>Tells consensus the ensemble identity and the digest of the tree.</summary>
     public void DescribeTree()
     {
-        context.Ensemble?.Guard.See(EnsembleIdentity.Read(applied.State.Tree, applied.LastProcessed));
+        context.Ensemble?.Guard.See(EnsembleIdentity.Recall(applied.State, applied.LastProcessed));
         if (context.Options.WriteDigests)
             context.Ensemble?.Digests.Applied(applied.LastProcessed, applied.State.Tree.Digest);
     }

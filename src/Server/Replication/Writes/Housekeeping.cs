@@ -32,11 +32,24 @@ internal sealed class Housekeeping(
 
     private bool IsBatchInFlight => applied.LastProcessed < _batchEnd;
 
-    /// <summary>Proposes an identity for an ensemble that has none.</summary>
+    /// <summary>Proposes an identity for an ensemble that has none, or the one that a client has overwritten.</summary>
     public void ChooseEnsembleIdentity()
     {
-        if (serving.MayPropose && context.Options.NewEnsembleId is { } id && EnsembleIdentity.TryChoose(id, proposer.Begin()) is { } record)
-            proposer.Propose(record);
+        if (!serving.MayPropose || context.Options.NewEnsembleId is not { } id)
+            return;
+
+        PendingChanges pending = proposer.Begin();
+        if (EnsembleIdentity.TryChoose(id, pending) is { } first)
+        {
+            proposer.Propose(first);
+        }
+        else if (!EnsembleIdentity.Read(applied.State.Tree, applied.LastProcessed).IsKnown)
+        {
+            TransactionRecord? record = EnsembleIdentity.TryRecover(context.Ensemble!.Guard.Identity.Id, id, pending);
+            context.Trace(record is null ? TraceKind.IdentityLost : TraceKind.IdentityRecovered, context.OwnSid, "");
+            if (record is not null)
+                proposer.Propose(record);
+        }
     }
 
     /// <summary>Starts all timers, and deletes ephemeral znodes whose session no longer exists.</summary>

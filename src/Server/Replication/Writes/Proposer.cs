@@ -118,7 +118,11 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         {
             MaxEphemeralBytes = context.Options.MaxEphemeralBytes,
             Room = new EntryRoom(context.Options.MaxBufferBytes, context.Ensemble?.SizeLimit),
-            Growth = new GrowthGuard(state.Tree, context.Options.MaxTreeBytes) { Rejected = () => context.Statistics.GrowthRejected++ },
+            Growth = new GrowthGuard(state.Tree, context.Options.MaxTreeBytes)
+            {
+                Reserve = new GrowthReserve(context.Options.TreeReserveBytes),
+                Rejected = () => context.Statistics.GrowthRejected++,
+            },
             Ensemble = context.Ensemble is null ? null : new LedEnsemble(context.Ensemble),
         };
 

@@ -49,7 +49,7 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
         try
         {
             int longestTimeout = await loop.CallAsync((replica, _) => LongestTimeout(replica)).ConfigureAwait(false);
-            SnapshotUpload upload = new(disk, storage, options.DiskReserve, options.MemoryBudget.TreeBytes);
+            SnapshotUpload upload = new(disk, storage, options.DiskReserve, options.MemoryBudget);
             (LoadedTree content, Zxid newest) = await upload.LoadAsync(snapshot, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             Zxid last = await loop.RestoreAsync(dependencies =>

@@ -1,4 +1,6 @@
 using Coordination.Protocol;
+using Coordination.Server.Operations;
+using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
 using Coordination.Server.Tree;
@@ -9,8 +11,8 @@ namespace Coordination.Server.Runtime.Backup;
 /// <param name="disk">The disk.</param>
 /// <param name="storage">The data directory.</param>
 /// <param name="reserveBytes">The setting for the disk reserve, which an upload must not use.</param>
-/// <param name="maxTreeBytes">The tree's memory limit.</param>
-internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? reserveBytes, long maxTreeBytes)
+/// <param name="memory">The tree's memory limit and its reserve.</param>
+internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? reserveBytes, MemoryBudget memory)
 {
     private const int BufferLength = 64 << 10;
 
@@ -67,7 +69,7 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
         using IDiskFile file = disk.Open(_path, DiskOpenMode.Create);
         for (long length = 0; count > 0; count = await source.ReadAsync(buffer, cancellationToken).ConfigureAwait(false))
         {
-            if (length + count > maxTreeBytes)
+            if (length + count > memory.TreeBytes + memory.ReserveBytes)
                 throw TooLarge();
             if (length + count > freeBytes)
             {
@@ -95,7 +97,10 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
 
         using SnapshotFileReader reader = new(disk, _path, storage.MaxEntryLength);
         (LoadedTree content, SnapshotTrailer trailer) = StateRebuild.ReadSnapshot(reader, new SnapshotFile(Zxid.Zero, _path, "", 0));
-        if (content.Tree.MemoryBytes > maxTreeBytes)
+
+        // The backup of a full tree includes the znodes in the reserve.
+        long temporary = (long)content.Tree.Indexes.EphemeralCount + content.Tree.Indexes.Containers.Count;
+        if (content.Tree.MemoryBytes - Math.Min(temporary * GrowthReserve.MaxZnodeBytes, memory.ReserveBytes) > memory.TreeBytes)
             throw TooLarge();
 
         long newest = Math.Max(content.Tree.NewestTrace().Value, Math.Max(trailer.DigestZxid.Value, trailer.LastZxid?.Value ?? 0));
@@ -103,5 +108,5 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
     }
 
     private BackupException TooLarge() =>
-        Invalid($"needs more than the {maxTreeBytes} bytes of memory that the tree may use (coordination.memoryLimitInKb)");
+        Invalid($"needs more than the {memory.TreeBytes} bytes of memory that the tree may use (coordination.memoryLimitInKb)");
 }

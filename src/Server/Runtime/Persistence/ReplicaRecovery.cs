@@ -47,6 +47,7 @@ internal static class ReplicaRecovery
     /// <exception cref="StorageException">The data is damaged or inconsistent.</exception>
     public static Replica Run(
         MemberStore store,
+        (IDisk Disk, StorageOptions Storage) files,
         ZabOptions consensus,
         Func<RecoveredMember, EnsembleMembership> membershipOf,
         CoordinationServerOptions options,
@@ -67,8 +68,10 @@ internal static class ReplicaRecovery
 
         ReplicaOptions settings = OptionsOf(options, clock) with { ServerId = (byte)consensus.Sid, NewEnsembleId = Guid.NewGuid() };
         SessionPasswords passwords = EnsembleSecret.Open(options, () => FirstSession(settings, found.State));
+        settings = settings with { Passwords = passwords, SessionIdsFollowClock = passwords.AreKeyed && !clock.IsGiven };
+        OverwrittenIdentity.Find(files.Disk, files.Storage, found.State);
         EnsembleMembership membership = membershipOf(found);
-        return new Replica(settings with { Passwords = passwords }, found.State, membership with { Options = budget.Apply(membership.Options) });
+        return new Replica(settings, found.State, membership with { Options = budget.Apply(membership.Options) });
     }
 
     /// <summary>Loads the snapshot and replays the log after it.</summary>
@@ -109,6 +112,10 @@ internal static class ReplicaRecovery
 
     private static long FirstSession(ReplicaOptions settings, RecoveredState state)
     {
+        // This server has never seen a session without the secret. Its start time would expose those that other members opened before it.
+        if (state.LastZxid.Value == 0 || RestoreHold.Find(state.Sessions) is not null)
+            return SessionIds.First(settings.ServerId, SessionPasswords.AlwaysKeyedMilliseconds);
+
         SessionIds ids = new(settings.ServerId, settings.SessionIdSeedMilliseconds);
         foreach (Session session in state.Sessions.Ordered())
             ids.SkipPast(session.Id);
@@ -139,6 +146,7 @@ internal static class ReplicaRecovery
         SlowRequestMilliseconds =
             options.SlowRequestThreshold > TimeSpan.Zero ? (long)Math.Ceiling(options.SlowRequestThreshold.TotalMilliseconds) : long.MaxValue,
         MaxBufferBytes = options.MaxTransactionSize,
+        TreeReserveBytes = options.MemoryBudget.ReserveBytes,
 
         MaxEphemeralBytes = options.MaxEphemeralBytes ?? options.MaxRequestSize,
         Watches = new WatchLimits(NoneIfZero(options.MaxWatchesPerSession), NoneIfZero(options.MaxWatches)),

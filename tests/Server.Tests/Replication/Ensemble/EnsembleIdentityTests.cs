@@ -1,0 +1,103 @@
+using System.Text;
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+using Coordination.Server.Replication;
+
+namespace Coordination.Server.Tests.Replication.Ensemble;
+
+/// <summary>No client can erase the identity in <c>/zookeeper</c>, and a leader recovers one that was erased earlier.</summary>
+public sealed class EnsembleIdentityTests
+{
+    private const string Path = "/zookeeper";
+    private const string Old = "0123456789abcdef0123456789abcdef";
+    private const string New = "11111111111111111111111111111111";
+    private const string Other = "22222222222222222222222222222222";
+
+    [Fact]
+    public void The_leader_rejects_every_write_to_the_identity()
+    {
+        ScriptedEnsemble world = Start();
+        foreach (TestClient client in (TestClient[])[world.Leader.Connect(), world.Followers[0].Connect()])
+        {
+            Assert.Equal(ErrorCode.BadArguments, client.SetData(Path, [1]).Error);
+            Assert.Equal(ErrorCode.BadArguments, client.SetData(Path, null).Error);
+            Assert.Equal(ErrorCode.BadArguments, client.SetData(Path, client.GetData(Path).Read<GetDataResponse>().Data).Error);
+            Assert.Equal(ErrorCode.BadArguments, client.MultiResults(new MultiOperation(OpCode.SetData, Path, [1]))[0].Error);
+            Assert.Equal(ErrorCode.BadArguments, client.Delete(Path).Error);
+        }
+
+        AssertIdentity(world, New, version: 1);
+    }
+
+    [Fact]
+    public void A_standalone_server_neither_loses_nor_copies_an_identity()
+    {
+        ReplicaOptions options = new() { SessionIdSeedMilliseconds = 1 };
+        Assert.Equal(ErrorCode.BadArguments, new ReplicaDriver(options).Connect().SetData(Path, Encoding.ASCII.GetBytes($"ensemble={Old}")).Error);
+
+        RecoveredState restored = new();
+        restored.Replay(new Transaction(new TransactionHeader(0, 0, new Zxid(1), 0), EnsembleIdentity.Replace(Guid.Parse(Old)), null));
+        Assert.Equal(ErrorCode.BadArguments, new ReplicaDriver(options, restored).Connect().SetData(Path, [1]).Error);
+    }
+
+    /// <summary>Release 0.1.1 and the clients read only version 1 as an identity, so a later version is neither foreign nor a restore.</summary>
+    [Theory]
+    [InlineData(Old, $"ensemble={Old}", "x")]
+    [InlineData(Old, $"ensemble={Old}", "x", "")]
+    [InlineData(Old, $"ensemble={Old}", $"ensemble={Other}")]
+    [InlineData(Old, $"ensemble={Old}", $"ensemble={Other} zxid=500000001")]
+    [InlineData(New, "x")]
+    public void The_leader_replaces_a_clients_value_with_the_identity(string expected, params string[] values)
+    {
+        ScriptedEnsemble world = Start(values);
+        AssertIdentity(world, expected, values.Length + 1);
+        Assert.Contains(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityRecovered);
+
+        world.Crash(world.Leader);
+        AssertIdentity(world, expected, values.Length + 1);
+    }
+
+    [Fact]
+    public void No_new_identity_replaces_one_that_a_stopped_member_may_still_have()
+    {
+        ScriptedEnsemble world = Start("x", "y");
+
+        Assert.Equal(2, world.Leader.Connect().Stat(Path).Version);
+        Assert.Contains(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityLost);
+    }
+
+    private static void AssertIdentity(ScriptedEnsemble world, string id, int version)
+    {
+        world.Settle();
+        foreach (Replica replica in world.Members.Select(static member => member.Replica).OfType<Replica>())
+        {
+            Assert.Equal(Guid.Parse(id), EnsembleIdentity.Read(replica.State.Tree, replica.LastProcessed).Id);
+            Assert.Equal(Guid.Parse(id), replica.Ensemble!.Guard.Identity.Id);
+            Assert.Equal(version, replica.State.Tree.Find(Path)!.Value.Stat.Version);
+        }
+    }
+
+    /// <summary>Starts members whose logs set the znode to these values.</summary>
+    private static ScriptedEnsemble Start(params string[] values)
+    {
+        ScriptedEnsemble world = new(options: static options => options with { NewEnsembleId = Guid.Parse(New) }, starts: false);
+        foreach (ScriptedMember member in world.Members)
+        {
+            for (int version = 1; version <= values.Length; version++)
+            {
+                TransactionHeader header = new(0, 0, new Zxid(version), 0);
+                SetDataTransaction set = new(OpCode.SetData, Path, Encoding.ASCII.GetBytes(values[version - 1]), version);
+                using FrameBuffer bytes = new();
+                var writer = new JuteWriter(bytes);
+                TransactionCodec.Write(new Transaction(header, set, null), ref writer);
+                writer.Flush();
+                member.Preload(header.Zxid, bytes.WrittenSpan.ToArray());
+            }
+
+            member.Start();
+        }
+
+        world.Settle();
+        return world;
+    }
+}

@@ -1,0 +1,81 @@
+using Coordination.Protocol;
+using Coordination.Server.Replication;
+using Coordination.Server.Tree;
+
+namespace Coordination.Server.Tests.Replication;
+
+/// <summary>A full tree still takes small ephemeral znodes and containers, up to a reserve of which each session gets a share.</summary>
+public sealed class TreeReserveTests
+{
+    private const int Limit = 100_000;
+    private const int Reserve = 80_000;
+
+    private readonly ReplicaDriver _server =
+        new(new ReplicaOptions { SessionIdSeedMilliseconds = 1, MaxTreeBytes = Limit, TreeReserveBytes = Reserve });
+
+    private readonly TestClient _client;
+
+    public TreeReserveTests()
+    {
+        _client = _server.Connect();
+        _client.Made("/rest", data: new byte[Limit - TreeBytes - DataTree.MemoryOf("/rest", 0)]);
+    }
+
+    private long TreeBytes => _server.Replica.State.Tree.MemoryBytes;
+
+    [Fact]
+    public void Only_small_ephemeral_znodes_and_containers_use_the_reserve()
+    {
+        Assert.Equal(ErrorCode.NotReadOnly, _client.Create("/large", new byte[4096], CreateMode.Ephemeral).Error);
+        Assert.Equal(ErrorCode.Ok, CreateContainer(_client, "/locks"));
+        Assert.Equal(ErrorCode.Ok, _client.Create("/locks/a", new byte[100], CreateMode.Ephemeral).Error);
+        Assert.Equal(ErrorCode.NotReadOnly, _client.Create("/locks/persistent").Error);
+        Assert.Equal(ErrorCode.NotReadOnly, _client.SetData("/locks/a", new byte[101]).Error);
+
+        MultiOperation ephemeral = new(OpCode.Create, "/locks/b", [], Acl.Open, CreateMode.Ephemeral);
+        Assert.Equal(ErrorCode.NotReadOnly, _client.MultiResults(ephemeral, new MultiOperation(OpCode.Create, "/p", [], Acl.Open))[0].Error);
+        Assert.Equal(ErrorCode.Ok, _client.MultiResults(ephemeral, new MultiOperation(OpCode.SetData, "/locks", []))[1].Error);
+        Assert.NotNull(_server.Replica.State.Tree.Find("/locks/b"));
+    }
+
+    /// <summary>A client that keeps creating znodes with their parents leaves containers that nothing deletes.</summary>
+    [Fact]
+    public void A_session_that_keeps_trying_leaves_room_for_the_others()
+    {
+        Assert.InRange(TakeShare(_client, "/a"), 10, 40);
+        Assert.InRange(TreeBytes - Limit, 1, Reserve / 16);
+        Assert.Equal(ErrorCode.NotReadOnly, _client.Create("/lock-with-a-longer-name", mode: CreateMode.Ephemeral).Error);
+        Assert.Equal(ErrorCode.Ok, _server.Connect().Create("/lock", mode: CreateMode.Ephemeral).Error);
+    }
+
+    [Fact]
+    public void Deleted_znodes_and_failed_multis_cost_no_share()
+    {
+        TestClient other = _server.Connect();
+        MultiOperation create = new(OpCode.Create, "/lock", new byte[1000], Acl.Open, CreateMode.Ephemeral);
+        for (int i = 0; i < 20; i++)
+        {
+            Assert.Equal(ErrorCode.NoNode, _client.MultiResults(create, new MultiOperation(OpCode.Delete, "/missing"))[1].Error);
+            Assert.Equal(ErrorCode.Ok, _client.MultiResults(create)[0].Error);
+            Assert.Equal(ErrorCode.Ok, other.Delete("/lock").Error);
+        }
+
+        Assert.Equal(TakeShare(other, "/a"), TakeShare(_client, "/b"));
+        _client.MultiResults(new MultiOperation(OpCode.Delete, "/b10"), new MultiOperation(OpCode.Delete, "/missing"));
+        Assert.Equal(ErrorCode.NotReadOnly, CreateContainer(_client, "/b99"));
+    }
+
+    [Fact]
+    public void All_sessions_together_stay_within_the_reserve()
+    {
+        for (int i = 0; i < 20; i++)
+            TakeShare(_server.Connect(), $"/{i}-");
+        Assert.InRange(TreeBytes, Limit + Reserve - 200, Limit + Reserve);
+    }
+
+    private static ErrorCode CreateContainer(TestClient client, string path) =>
+        client.Error(OpCode.CreateContainer, new CreateRequest(path, [], Acl.Open, CreateMode.Container));
+
+    private static int TakeShare(TestClient client, string prefix) =>
+        Enumerable.Range(10, 90).TakeWhile(i => CreateContainer(client, $"{prefix}{i}") == ErrorCode.Ok).Count();
+}
