@@ -15,6 +15,12 @@ public sealed class KerberosNameRulesTests
     [InlineData("RULE:[1:$1]s/a/o/", true, true, "banana@X", "bonana")]
     [InlineData("RULE:[1:$1]s/a/o/g", true, true, "banana@X", "bonono")]
     [InlineData(@"RULE:[1:$1]s/(.+)/$1\$/", true, true, "pc@X", "pc$")]
+    [InlineData(@"RULE:[1:$1@$0](.*@\QAD.COM\E$)s/@\QAD.COM\E$//", true, true, "bob@AD.COM", "bob")]
+    [InlineData(@"RULE:[1:$1@$0](.*@\QAD.COM\E$)s/@.*//", true, true, "bob@ADXCOM", "bob@ADXCOM")]
+    [InlineData("RULE:[1:$1]s/(.*)/$10/", true, true, "bob@X", "bob0")]
+    [InlineData(@"RULE:[1:$1]s/\W/_/g", true, true, "j\u00f6rg@X", "j_rg")]
+    [InlineData("RULE:[1:$1]s/(?i)kafka/broker/", true, true, "KAFKA@X", "broker")]
+    [InlineData("RULE:[1:$1]s/(?i)kafka/broker/", true, true, "\u212aafka@X", "\u212aafka")]
     public void Principal_is_mapped_by_the_first_matching_rule(string rules, bool removeHost, bool removeRealm, string principal, string expected) =>
         Assert.Equal(expected, Create(rules, removeHost, removeRealm).Map(principal));
 
@@ -33,6 +39,14 @@ public sealed class KerberosNameRulesTests
     [InlineData("RULE:[1:$x]")]
     [InlineData("RULE:[1:$1](*)")]
     [InlineData("RULE:[1:$1]s/a/b/L")]
+    [InlineData("RULE:[1:$10]")]
+    [InlineData("RULE:[1:$1]s/.*/$1/")]
+    [InlineData("RULE:[1:$1]s/.*/$&/")]
+    [InlineData(@"RULE:[1:$1]s/a/b\/")]
+    [InlineData("RULE:[1:$1]([a-z&&[^b]]+)")]
+    [InlineData("RULE:[1:$1]([a-z-[b]]+)")]
+    [InlineData("RULE:[1:$1]s/(?<first>a)(b)/$1/")]
+    [InlineData("RULE:[1:$1](a{,2})")]
     public void Invalid_rule_stops_the_start(string rules) => Assert.StartsWith(
         "security.auth_to_local: ", Assert.Throws<ServerConfigurationException>(() => Create(rules, true, true)).Message, StringComparison.Ordinal);
 
