@@ -24,7 +24,15 @@ internal sealed partial class KerberosNameRules
             Match rule = RuleSyntax().Match(rest);
             if (!rule.Success)
                 throw Invalid(rest, "expected DEFAULT or RULE:[n:format](filter)s/pattern/replacement/");
-            _rules.Add(rule.Groups["count"].Success ? Compile(rule) : parts => parts[0] == defaultRealm ? parts[1] : null);
+            try
+            {
+                _rules.Add(rule.Groups["count"].Success ? Compile(rule) : parts => parts[0] == defaultRealm ? parts[1] : null);
+            }
+            catch (FormatException e)
+            {
+                throw Invalid(rule.Value, e.Message);
+            }
+
             rest = rest[rule.Length..].TrimStart();
         }
     }
@@ -50,47 +58,35 @@ internal sealed partial class KerberosNameRules
         TimeoutMilliseconds)]
     private static partial Regex RuleSyntax();
 
-    [GeneratedRegex(@"\$(?<index>[0-9]?)", RegexOptions.ExplicitCapture, TimeoutMilliseconds)]
+    [GeneratedRegex(@"\$(?<index>[0-9]*)", RegexOptions.ExplicitCapture, TimeoutMilliseconds)]
     private static partial Regex Placeholder();
-
-    /// <summary>Java escapes a character of a replacement with a backslash, and .NET doubles the dollar sign.</summary>
-    [GeneratedRegex(@"\\(?<character>.)", RegexOptions.ExplicitCapture, TimeoutMilliseconds)]
-    private static partial Regex Escape();
 
     /// <returns>A function from the realm and the components of a principal to its short name, or to null if the rule does not match.</returns>
     private static Func<string[], string?> Compile(Match rule)
     {
         int count = Number(rule.Groups["count"]);
         string format = rule.Groups["format"].Value;
-        if (Placeholder().Matches(format).Any(found => found.Length == 1 || Number(found.Groups["index"]) > count))
-            throw Invalid(rule.Value, $"its format can use only $0 to ${count}");
+        if (Placeholder().Matches(format).Any(found => found.Groups["index"].Length is 0 or > 9 || Number(found.Groups["index"]) > count))
+            throw new FormatException($"its format can use only $0 to ${count}");
 
-        Regex? filter = rule.Groups["filter"] is { Success: true } test ? Pattern(rule, $@"\A(?:{test.Value})\z") : null;
-        Regex? from = rule.Groups["from"] is { Success: true } search ? Pattern(rule, search.Value) : null;
-        string to = Escape().Replace(rule.Groups["to"].Value, static found => found.Value == @"\$" ? "$$" : found.Groups["character"].Value);
+        Regex? filter = rule.Groups["filter"] is { Success: true } test ? JavaPattern.Compile(test.Value, isWhole: true) : null;
+        Regex? from = rule.Groups["from"] is { Success: true } search ? JavaPattern.Compile(search.Value, isWhole: false) : null;
+        string to = from is null ? "" : JavaPattern.Replacement(rule.Groups["to"].Value, from);
         int replacements = rule.Groups["all"].Success ? -1 : 1;
         return parts =>
         {
             if (parts.Length != count + 1)
                 return null;
             string name = Placeholder().Replace(format, found => parts[Number(found.Groups["index"])]);
+
+            // An empty name ends the search, so that no later rule maps a principal that this one might have matched.
+            if ((filter ?? from) is not null && !JavaPattern.IsPlain(name))
+                return "";
             return filter?.IsMatch(name) == false ? null : from?.Replace(name, to, replacements) ?? name;
         };
     }
 
     private static int Number(Group digit) => int.Parse(digit.ValueSpan, CultureInfo.InvariantCulture);
-
-    private static Regex Pattern(Match rule, string pattern)
-    {
-        try
-        {
-            return new Regex(pattern, RegexOptions.CultureInvariant, TimeSpan.FromMilliseconds(TimeoutMilliseconds));
-        }
-        catch (RegexParseException e)
-        {
-            throw Invalid(rule.Value, $"its regular expression is invalid ({e.Error})");
-        }
-    }
 
     private static ServerConfigurationException Invalid(string rule, string reason) => new($"security.auth_to_local: cannot use '{rule}': {reason}");
 }
