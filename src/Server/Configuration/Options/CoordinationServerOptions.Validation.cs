@@ -36,6 +36,7 @@ public sealed partial class CoordinationServerOptions
         report.Require(DiskReserve is null or >= 0, "coordination.diskReserveInKb must be 0 or more, or -1");
         report.Require(MemoryLimit is null or 0 or >= 1 << 20, "coordination.memoryLimitInKb must be at least 1024, or 0, or -1");
         report.Require(LogPreallocation % 1024 == 0, "preAllocSize must be a whole number of KiB");
+        PathValue.CheckVariables(this, report);
         report.Refuse(Tls.Violation());
         report.Refuse(Security.Violation(Tls.IsOn));
         foreach (SettingGroup group in ServerSettings.Groups)

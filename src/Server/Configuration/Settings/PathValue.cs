@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Configuration;
@@ -7,7 +8,7 @@ namespace Coordination.Server.Configuration;
 /// Decides which path a value means. Java keeps a trailing comment and quotes, drops single backslashes and reads UTF-8 as ISO 8859-1, so
 /// Apache ZooKeeper can store its data under an unintended name. If it has, the server must keep using that directory.
 /// </summary>
-internal static class PathValue
+internal static partial class PathValue
 {
     public static bool IsPath(ServerSetting setting) =>
         setting.Key is "dataDir" or "dataLogDir" or "dynamicConfigFile" or "java.security.auth.login.config" or "java.security.krb5.conf"
@@ -56,6 +57,51 @@ internal static class PathValue
         return used;
     }
 
+    /// <summary>
+    /// Reports the paths that contain a variable of a shell or a template. Such a data directory would be created under its literal name,
+    /// and the server would serve an empty tree. One that a server has already used stays in use.
+    /// </summary>
+    public static void CheckVariables(CoordinationServerOptions options, ConfigurationReport report)
+    {
+        foreach (ServerSetting setting in ServerSettings.Supported.Where(IsPath))
+        {
+            string path = setting.Show(options);
+            if (Variable().Match(path) is not { Success: true } variable || IsDerived(setting, options) || File.Exists(JaasConfiguration.PathOf(path)))
+                continue;
+
+            string cause = $"{setting.Key} contains '{variable.Value}', which the server does not expand";
+            if (IsDirectory(setting) && (IsInUse(setting, path) || File.Exists(Path.Combine(path, DataDirectoryLock.FileName))))
+            {
+                report.Warn(
+                    $"{cause}. Using '{Path.GetFullPath(path)}' because a server has already used it. Before you correct the setting, "
+                    + "find out which directory holds the current data");
+            }
+            else if (setting.Key.StartsWith("ssl.", StringComparison.Ordinal) || setting.Key == "java.security.krb5.conf")
+            {
+                // The server may never read this file.
+                report.Warn($"{cause}. Write the full path");
+            }
+            else
+            {
+                report.Refuse($"{cause}. Write the full path");
+            }
+        }
+    }
+
+    /// <summary>Matches <c>${NAME}</c>, <c>$(NAME)</c>, <c>$NAME</c>, <c>%NAME%</c>, <c>{{ name }}</c> and a leading tilde.</summary>
+    [GeneratedRegex(@"\$(\{[^}]*\}?|\([^)]*\)?|[A-Za-z_]\w*)|%[A-Za-z_][\w()]*%|\{\{.*?\}\}|^~", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Variable();
+
+    private static bool IsDirectory(ServerSetting setting) => setting.Key is "dataDir" or "dataLogDir";
+
+    /// <summary>Whether the value only repeats <c>dataDir</c>, or names a file that the server creates there.</summary>
+    private static bool IsDerived(ServerSetting setting, CoordinationServerOptions options) => setting.Key switch
+    {
+        "dataLogDir" => options.DataLogDirectory is null,
+        "coordination.ensembleSecretFile" => options.Security.CreateEnsembleSecret,
+        _ => false,
+    };
+
     /// <summary>Returns the unparsed value if it starts with a drive letter and a single backslash.</summary>
     private static string? WindowsPath(string? line) =>
         line?.Split('=', 2) is [_, var text] && text.Trim().TrimStart('"') is [var drive, ':', '\\', not '\\', ..] && char.IsAsciiLetter(drive)
@@ -64,7 +110,7 @@ internal static class PathValue
 
     private static bool IsInUse(ServerSetting setting, string path)
     {
-        if (setting.Key is not ("dataDir" or "dataLogDir"))
+        if (!IsDirectory(setting))
             return File.Exists(path);
 
         string files = Path.Combine(path, DataFileName.FormatDirectory);
