@@ -113,3 +113,11 @@ tests:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationOverloaded", alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'tls_certificate_expiry_seconds{job="coordination", instance="bad", key="client"}', values: '1209900-60x30' }
+      - { series: 'tls_certificate_expiry_seconds{job="coordination", instance="good", key="client"}', values: '2592000-60x30' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationCertificateExpiring", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -90,3 +90,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps pausing clients because too many requests are outstanding."
           runbook: docs/alerts.md#coordinationoverloaded
+      - alert: CoordinationCertificateExpiring
+        expr: tls_certificate_expiry_seconds{job=~"coordination|zookeeper"} < 14 * 24 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.key }} certificate of {{ $labels.instance }} expires within 14 days, or has expired."
+          runbook: docs/alerts.md#coordinationcertificateexpiring

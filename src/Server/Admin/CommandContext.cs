@@ -75,6 +75,9 @@ internal sealed class CommandContext(
     /// <summary>The clients' TLS handshakes, or null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; set; }
 
+    /// <summary>The certificates of each kind of port, or null where TLS is off.</summary>
+    public IReadOnlyList<(string Port, TlsCertificates? Certificates)> Certificates { get; set; } = [];
+
     public long UptimeMilliseconds => clock.Milliseconds - _startedAt;
 
     public ReplicaTime Now => clock.Now;

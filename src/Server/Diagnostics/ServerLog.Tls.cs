@@ -11,6 +11,9 @@ internal sealed partial class ServerLog
     [LoggerMessage(206, LogLevel.Information, "Serving {Endpoint} through TLS")]
     private static partial void LogSecured(ILogger logger, IPEndPoint endpoint);
 
+    [LoggerMessage(230, LogLevel.Error, "TLS handshakes will fail, because {Reason}. Install a valid certificate, or correct the clock")]
+    private static partial void LogCertificateNotValid(ILogger logger, string reason);
+
     [LoggerMessage(501, LogLevel.Information, "Reloaded the TLS certificates. New connections use them")]
     private static partial void LogCertificatesReloaded(ILogger logger);
 
@@ -29,6 +32,8 @@ internal sealed partial class ServerLog
     }
 
     public void Secured(IPEndPoint endpoint) => LogSecured(logger, endpoint);
+
+    public void CertificateNotValid(string reason) => LogCertificateNotValid(logger, reason);
 
     public void CertificatesReloaded() => LogCertificatesReloaded(logger);
 

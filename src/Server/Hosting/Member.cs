@@ -76,6 +76,9 @@ internal sealed class Member : IAsyncDisposable
     /// <summary>The member's storage.</summary>
     public MemberStore Store { get; }
 
+    /// <summary>The certificates for connections between members, or null without TLS.</summary>
+    public TlsCertificates? Certificates => _security.Certificates;
+
     /// <summary>The consensus settings.</summary>
     public ZabOptions Settings { get; }
 

@@ -84,6 +84,7 @@ internal sealed class ServerHost : IAsyncDisposable
             Http = options.Admin.IsOn || options.Prometheus.IsOn ? new HttpEndpoints(facts, _loop, Status, Backups, _log, _time) : null;
             _listeners = new ServerListeners(options, surroundings, certificates, _loop, poll);
             facts.Handshakes = _listeners.Handshakes;
+            facts.Certificates = [("client", certificates), ("quorum", _member?.Certificates), ("admin", Http?.Certificates)];
         }
         catch
         {

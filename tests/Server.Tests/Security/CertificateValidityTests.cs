@@ -19,7 +19,8 @@ public sealed class CertificateValidityTests : IDisposable
 
     private readonly TempDirectory _directory = new();
     private readonly TestAuthority _authority = new();
-    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    private readonly FakeTimeProvider _time = new();
+    private readonly FakeTimeProvider _calendar = new(DateTimeOffset.UtcNow);
     private readonly Channel<int> _events = Channel.CreateUnbounded<int>();
     private readonly FakeLogger _logger;
 
@@ -53,6 +54,18 @@ public sealed class CertificateValidityTests : IDisposable
     }
 
     [Fact]
+    public async Task Certificate_that_was_installed_early_is_used_once_it_is_valid()
+    {
+        Write("CN=valid", -1, 10);
+        await using TlsCertificates certificates = Watch();
+        Write("CN=early", 2, 20);
+        Assert.Equal(NotReloaded, await NextEventAsync(TimeSpan.FromSeconds(1)));
+        _calendar.Advance(TimeSpan.FromDays(3));
+        Assert.Equal(Reloaded, await NextEventAsync(TimeSpan.FromSeconds(1)));
+        Assert.Equal(("CN=early", 17), (Subject(certificates), Math.Round(certificates.TimeToExpiry.TotalDays)));
+    }
+
+    [Fact]
     public async Task Expired_certificate_at_startup_is_reported_and_can_be_replaced()
     {
         Write("CN=expired", -5, -1);
@@ -79,7 +92,7 @@ public sealed class CertificateValidityTests : IDisposable
     {
         ServerTlsOptions options = new() { ReloadCertificates = true, ClientCertificates = ClientCertificates.None };
         options.KeyStore.Location = _directory.Combine("server.pem");
-        TlsCertificates certificates = new(options, new ServerLog(_logger, new MonotonicClock(_time)), _time);
+        TlsCertificates certificates = new(options, new ServerLog(_logger, new MonotonicClock(_time)), _time, _calendar);
         certificates.BeginWatching();
         return certificates;
     }

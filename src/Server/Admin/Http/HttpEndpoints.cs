@@ -54,6 +54,8 @@ internal sealed class HttpEndpoints
 
     public IPEndPoint? MetricsEndpoint => _metricsPort?.Endpoint;
 
+    public TlsCertificates? Certificates => _certificates;
+
     /// <exception cref="IOException">A port cannot be opened.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Network;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Clients;
@@ -104,6 +105,11 @@ internal static class StatusCollector
         metrics.Counter("unsuccessful_handshake", events.HandshakesFailed);
         metrics.Gauge("outstanding_tls_handshake", server.Handshakes?.Count ?? 0);
         metrics.Counter("tls_handshake_exceeded", server.Handshakes?.Exceeded ?? 0);
+        foreach ((string port, TlsCertificates? certificates) in server.Certificates)
+        {
+            if (certificates is not null)
+                metrics.Gauge("tls_certificate_expiry_seconds", (long)certificates.TimeToExpiry.TotalSeconds, port);
+        }
     }
 
     private static void AddRequests(MetricList metrics, ReplicaStatistics replica, ConnectionEvents events)

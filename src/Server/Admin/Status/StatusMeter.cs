@@ -40,6 +40,8 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
             "Memory that the tree may use; 0 for no limit.", s => [new(s["memory_tree_limit_bytes"] ?? 0)]);
         Counter("coordination.server.memory.writes.rejected", "{request}",
             "Writes rejected because they would have grown the tree beyond its memory limit.", Number("memory_rejected_writes"));
+        Gauge("coordination.server.tls.certificate.remaining", "s",
+            "Time until a certificate of the server expires.", Number("tls_certificate_expiry_seconds", tag: "coordination.port"));
         Gauge("coordination.server.uptime", "ms", "Time since the server started.", Number("uptime"));
         Gauge("coordination.server.read.latency", "ms",
             "Time from receiving a read to responding, since startup or the last reset.", Percentiles("readlatency"));
@@ -61,9 +63,10 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
             s => Syncs(s, "learner_diff_count", "diff").Concat(Syncs(s, "learner_snap_count", "snapshot")));
     }
 
-    private static Reader Number(string name) => status => status.Find<NumberMetric>(name).Select(static metric => metric.Key is null
-        ? new Measurement<long>((long)metric.Value)
-        : new Measurement<long>((long)metric.Value, Tag("coordination.member", metric.Key)));
+    private static Reader Number(string name, string tag = "coordination.member") => status => status.Find<NumberMetric>(name)
+        .Select(metric => metric.Key is null
+            ? new Measurement<long>((long)metric.Value)
+            : new Measurement<long>((long)metric.Value, Tag(tag, metric.Key)));
 
     private static Reader Percentiles(string name) => status => status.Find<SummaryMetric>(name).Single().Percentiles
         .Select(static quantile => new Measurement<long>((long)quantile.Value, Tag("quantile", quantile.Share)));

@@ -35,6 +35,9 @@ internal sealed class PeerSecurity : IPeerSecurity
     /// <inheritdoc/>
     public bool IsActive => _tls is not null || _sasl is not null;
 
+    /// <summary>The certificates, or null without TLS.</summary>
+    public TlsCertificates? Certificates => _tls?.Certificates;
+
     /// <summary>Loads the certificates and credentials that the options name.</summary>
     /// <exception cref="ServerConfigurationException">They are missing or cannot be used.</exception>
     public static PeerSecurity Create(CoordinationServerOptions options, ServerLog log, TimeProvider time)

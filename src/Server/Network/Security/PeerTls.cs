@@ -14,6 +14,8 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
 
     public QuorumTlsOptions Options => options;
 
+    public TlsCertificates Certificates => certificates;
+
     public void SetMembers(QuorumConfiguration? committed, QuorumConfiguration? proposed) => _names = new MemberNames(committed, proposed);
 
     public Task WatchCertificatesAsync(CancellationToken cancellationToken) => certificates.WatchAsync(cancellationToken);

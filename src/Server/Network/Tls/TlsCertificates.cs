@@ -4,7 +4,8 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// Holds the current certificates and reloads them when their files change. It polls the content by path, because file events and
-/// timestamps miss a Kubernetes secret update, which swaps a link to the parent directory. Invalid files leave the old certificates in use.
+/// timestamps miss a Kubernetes secret update, which swaps a link to the parent directory. Invalid files leave the old certificates in use,
+/// and a certificate outside its validity period never replaces one that is within it.
 /// </summary>
 internal sealed class TlsCertificates : IAsyncDisposable
 {
@@ -14,26 +15,40 @@ internal sealed class TlsCertificates : IAsyncDisposable
     private readonly ServerLog _log;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TimeProvider _time;
+    private readonly TimeProvider _calendar;
     private Task _watching = Task.CompletedTask;
     private TlsMaterial _current;
     private byte[] _seen = [];
 
+    /// <summary>The content of the files while it is not valid, but <see cref="Current"/> is.</summary>
+    private TlsMaterial? _waiting;
+
     /// <summary>Loads the certificates.</summary>
+    /// <param name="options">The files.</param>
+    /// <param name="log">Receives the result of each reload.</param>
+    /// <param name="time">Times the polling.</param>
+    /// <param name="calendar">Decides validity. The default is the system clock, which peers use even if the server's clock is manual.</param>
     /// <exception cref="ServerConfigurationException">A file cannot be used.</exception>
-    public TlsCertificates(ServerTlsOptions options, ServerLog log, TimeProvider time)
+    public TlsCertificates(ServerTlsOptions options, ServerLog log, TimeProvider time, TimeProvider? calendar = null)
     {
         _options = options;
         _log = log;
         _time = time;
+        _calendar = calendar ?? TimeProvider.System;
 
         // Taken before the load, so that a change between the two causes a reload instead of being missed.
         if (options.ReloadCertificates)
             _seen = TryFingerprint(out _);
         _current = TlsMaterial.Load(options);
+        if (_current.InvalidityAt(_calendar.GetUtcNow()) is { } reason)
+            log.CertificateNotValid(reason);
     }
 
     /// <summary>The certificates for the next handshake.</summary>
     public TlsMaterial Current => Volatile.Read(ref _current);
+
+    /// <summary>The time until the current certificate expires, which is negative afterwards.</summary>
+    public TimeSpan TimeToExpiry => Current.NotAfter - _calendar.GetUtcNow();
 
     /// <summary>Runs <see cref="WatchAsync"/> until this object is disposed.</summary>
     public void BeginWatching() => _watching = WatchAsync(_stopping.Token);
@@ -61,10 +76,15 @@ internal sealed class TlsCertificates : IAsyncDisposable
     {
         byte[] found = TryFingerprint(out string? error);
         if (found.AsSpan().SequenceEqual(_seen))
+        {
+            if (_waiting is { } waiting)
+                TryUse(waiting);
             return;
+        }
 
         // An unusable state is remembered too, so that it is logged once and not every second.
         _seen = found;
+        _waiting = null;
         if (error is not null)
         {
             _log.CertificatesNotReloaded(error);
@@ -73,14 +93,31 @@ internal sealed class TlsCertificates : IAsyncDisposable
 
         try
         {
-            Volatile.Write(ref _current, TlsMaterial.Load(_options));
-            _log.CertificatesReloaded();
+            if (TryUse(TlsMaterial.Load(_options)) is { } reason)
+                _log.CertificatesNotReloaded(reason);
         }
         catch (Exception e)
         {
             // The host's ConfigureHandshake callback can throw anything, and polling must continue.
             _log.CertificatesNotReloaded(e.Message);
         }
+    }
+
+    /// <returns>Why the certificates have to wait, or null if they are now in use.</returns>
+    private string? TryUse(TlsMaterial loaded)
+    {
+        DateTimeOffset now = _calendar.GetUtcNow();
+        string? invalidity = loaded.InvalidityAt(now);
+        _waiting = invalidity is not null && _current.InvalidityAt(now) is null ? loaded : null;
+        if (_waiting is not null)
+            return invalidity;
+
+        Volatile.Write(ref _current, loaded);
+        if (invalidity is null)
+            _log.CertificatesReloaded();
+        else
+            _log.CertificateNotValid(invalidity);
+        return null;
     }
 
     /// <summary>Returns an empty array if a file is unreadable, as it can be briefly while it is replaced.</summary>

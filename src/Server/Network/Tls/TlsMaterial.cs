@@ -21,6 +21,25 @@ internal sealed class TlsMaterial
         _options = options;
         _certificate = certificate;
         _roots = roots;
+        X509Certificate2[] chain = [certificate.TargetCertificate, .. certificate.IntermediateCertificates];
+        NotBefore = chain.Max(static one => one.NotBefore.ToUniversalTime());
+        NotAfter = chain.Min(static one => one.NotAfter.ToUniversalTime());
+    }
+
+    /// <summary>When the server's certificate and all intermediate certificates that it sends are valid for the first time.</summary>
+    public DateTimeOffset NotBefore { get; }
+
+    /// <summary>When the first of them expires.</summary>
+    public DateTimeOffset NotAfter { get; }
+
+    /// <summary>Why peers reject the server's certificate at a given time, or null if it is within its validity period.</summary>
+    public string? InvalidityAt(DateTimeOffset now)
+    {
+        if (now >= NotBefore && now <= NotAfter)
+            return null;
+
+        string cause = now > NotAfter ? $"expired at {NotAfter:u}" : $"is not valid before {NotBefore:u}";
+        return $"the certificate '{_certificate.TargetCertificate.Subject}' or one of its issuers {cause}";
     }
 
     /// <summary>Loads the certificates that the options name.</summary>

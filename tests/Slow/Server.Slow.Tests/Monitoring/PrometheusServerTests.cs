@@ -64,8 +64,17 @@ public sealed partial class PrometheusServerTests : IDisposable
     [Fact]
     public async Task Every_alert_has_a_runbook_entry_and_a_unit_test_and_queries_metrics_that_exist()
     {
-        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(
-            3, new EmbeddedEnsembleOptions { Configure = static (_, options) => options.Prometheus.Port = 0 }, Cancellation);
+        using TestAuthority authority = new();
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new EmbeddedEnsembleOptions
+        {
+            Configure = (_, options) =>
+            {
+                options.Prometheus.Port = 0;
+                options.Tls.Port = 0;
+                options.Tls.Certificate = authority.Issue("CN=server");
+                options.Tls.TrustedRoots.Add(authority.Root);
+            },
+        }, Cancellation);
         string rules = await File.ReadAllTextAsync(Rules, Cancellation);
         string tests = await File.ReadAllTextAsync(RuleTests, Cancellation);
         string runbook = await File.ReadAllTextAsync(Path.Combine(Root, "docs", "alerts.md"), Cancellation);
