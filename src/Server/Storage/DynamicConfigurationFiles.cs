@@ -156,5 +156,5 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
         }
     }
 
-    private void Replace(string path, string text) => SmallFile.Replace(disk, path + UnfinishedSuffix, path, text);
+    private void Replace(string path, string text) => SmallFile.Replace(disk, path + UnfinishedSuffix, path, text, model: _static);
 }

@@ -140,7 +140,8 @@ internal sealed class EpochFiles
         _disk,
         Path.Combine(_directory, DataFileName.Unfinished(name)),
         Path.Combine(_directory, name),
-        epoch.ToString(CultureInfo.InvariantCulture));
+        epoch.ToString(CultureInfo.InvariantCulture),
+        model: Path.Combine(_directory, name == AnnouncedName ? CurrentName : name));
 
     private void Expose()
     {

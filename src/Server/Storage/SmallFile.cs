@@ -27,11 +27,16 @@ internal static class SmallFile
     }
 
     /// <summary>Writes and syncs the file <c>unfinished</c>, and durably renames it to <c>path</c> in the same directory.</summary>
+    /// <remarks>The file gets the mode and owner of <c>model</c>, which is the replaced file by default. Without either, it is private.</remarks>
     /// <exception cref="DiskException">The old content remains. After a <see cref="DiskSyncException"/>, it may be either.</exception>
-    public static void Replace(IDisk disk, string unfinished, string path, string text)
+    public static void Replace(IDisk disk, string unfinished, string path, string text, string? model = null)
     {
+        // A file that a crash left behind would keep its mode, which can be too open or read-only.
+        if (disk.Exists(unfinished))
+            disk.Delete(unfinished);
         using (IDiskFile file = disk.Open(unfinished, DiskOpenMode.Create))
         {
+            file.CopyPermissionsFrom(model ?? path);
             file.Write(Encoding.UTF8.GetBytes(text), 0);
             file.Sync();
         }

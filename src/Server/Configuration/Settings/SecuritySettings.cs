@@ -95,8 +95,8 @@ internal static class SecuritySettings
         Setting.Switch("sessionRequireClientSASLAuth", o => o.Security.RequireSasl, (o, v) => o.Security.RequireSasl = v,
             "Whether clients must authenticate with SASL before any other request. Overrides `enforce.auth.*`."),
         Setting.Optional("coordination.ensembleSecretFile", o => o.Security.EnsembleSecretFile, (o, v) => o.Security.EnsembleSecretFile = v,
-            "A file with mode 0600 that contains a secret of 16 to 4096 bytes. Session passwords are derived from the secret so that "
-            + "they cannot be guessed.")
+            "A file that contains a secret of 16 to 4096 bytes. Only its owner and the server's group may be able to read it. Session "
+            + "passwords are derived from the secret so that they cannot be guessed.")
             with { Default = "none (Apache-compatible passwords); executable without a file, or embedded: `ensemble.secret` in `dataDir`" },
     ])
     {

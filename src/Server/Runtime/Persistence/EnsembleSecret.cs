@@ -17,8 +17,6 @@ internal static class EnsembleSecret
     private const int MaxLength = 4096;
     private const int RandomLength = 32;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute
-        | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
     /// <summary>Creates the password scheme that the options select.</summary>
     /// <param name="options">The server's options.</param>
@@ -60,10 +58,9 @@ internal static class EnsembleSecret
         {
             if (mayCreate)
                 CreateIfMissing(file);
-            if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(file) & Others) != UnixFileMode.None)
+            if (FilePermissions.FindExposure(file) is { } exposure)
                 throw new ServerConfigurationException(
-                    $"The secret file '{file}' is accessible to other users. Run chmod 600 '{file}', and replace the secret on all "
-                    + "members");
+                    $"The secret file '{file}' is {exposure}. Run chmod 600 '{file}', and replace the secret on all members");
 
             using FileStream stream = File.OpenRead(file);
             var bytes = new byte[Math.Min(stream.Length, MaxLength + 1)];

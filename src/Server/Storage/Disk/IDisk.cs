@@ -64,6 +64,11 @@ internal interface IDiskFile : IDisposable
     /// <summary>Truncates the file, or extends it with sparse zeros.</summary>
     void SetLength(long length);
 
+    /// <summary>Gives this new file the mode and owner of another file, if that exists and as far as the process is allowed to.</summary>
+    void CopyPermissionsFrom(string model)
+    {
+    }
+
     /// <summary>Makes the content durable, along with the metadata that is needed to read it back (the size).</summary>
     /// <exception cref="DiskSyncException">Fatal. Never retry: the kernel may have dropped the data, and a retry succeeds.</exception>
     void SyncData();
@@ -95,7 +100,7 @@ internal enum DiskOpenMode
     /// <summary>An existing file, for reading and writing.</summary>
     ReadWrite,
 
-    /// <summary>A new, empty file. An existing file of that name is truncated.</summary>
+    /// <summary>A new, empty file that only its owner can access. An existing file of that name is truncated.</summary>
     Create,
 }
 

@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace Coordination.Server.Storage;
 
 /// <summary>A file that is accessed through Linux system calls. Used only where <see cref="NativeLinux"/> is enabled.</summary>
@@ -37,14 +39,14 @@ internal sealed unsafe class LinuxFile : IDiskFile
             DiskOpenMode.ReadWrite => Posix.ReadWrite,
             _ => Posix.ReadWrite | Posix.CreateFlag | Posix.TruncateFlag,
         };
-        return OpenRegular(path, flags);
+        return OpenRegular(path, flags, (int)FilePermissions.Private);
     }
 
     /// <summary>Opens in non-blocking mode, because opening a named pipe would otherwise wait for a writer.</summary>
     /// <exception cref="DataDirectoryException">The path is not a regular file.</exception>
-    private static LinuxFile OpenRegular(string path, int flags)
+    private static LinuxFile OpenRegular(string path, int flags, int mode)
     {
-        LinuxFile file = new(path, OpenDescriptor(path, flags | Posix.NonBlocking));
+        LinuxFile file = new(path, OpenDescriptor(path, flags | Posix.NonBlocking, mode));
         if (Posix.IsRegular(file.Descriptor))
             return file;
 
@@ -54,7 +56,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
 
     public static void SyncDirectory(string path)
     {
-        using LinuxFile directory = new(path, OpenDescriptor(path, Posix.ReadOnly | Posix.CloseOnExec));
+        using LinuxFile directory = new(path, OpenDescriptor(path, Posix.ReadOnly | Posix.CloseOnExec, mode: 0));
         directory.Sync();
     }
 
@@ -65,7 +67,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         LinuxFile file;
         try
         {
-            file = OpenRegular(path, Posix.ReadWrite | Posix.CreateFlag | Posix.CloseOnExec | Posix.NoFollow);
+            file = OpenRegular(path, Posix.ReadWrite | Posix.CreateFlag | Posix.CloseOnExec | Posix.NoFollow, OwnerReadWriteOthersRead);
         }
         catch (DiskException e) when (e.Errno == Posix.TooManyLinks)
         {
@@ -132,6 +134,12 @@ internal sealed unsafe class LinuxFile : IDiskFile
         }
     }
 
+    public void CopyPermissionsFrom(string model)
+    {
+        using SafeFileHandle handle = new(Descriptor, ownsHandle: false);
+        FilePermissions.Copy(model, handle);
+    }
+
     // An interrupted fsync has not reported an error yet, so retrying it cannot hide lost data.
     public void SyncData()
     {
@@ -181,11 +189,11 @@ internal sealed unsafe class LinuxFile : IDiskFile
         _ = Posix.Close(descriptor);
     }
 
-    private static int OpenDescriptor(string path, int flags)
+    private static int OpenDescriptor(string path, int flags, int mode)
     {
         while (true)
         {
-            int descriptor = Posix.Open(path, flags, OwnerReadWriteOthersRead);
+            int descriptor = Posix.Open(path, flags, mode);
             if (descriptor >= 0)
                 return descriptor;
             if (!Posix.WasInterrupted)

@@ -15,6 +15,8 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, IFileSyst
         {
             FileMode fileMode = mode == DiskOpenMode.Create ? FileMode.Create : FileMode.Open;
             FileAccess access = mode == DiskOpenMode.Read ? FileAccess.Read : FileAccess.ReadWrite;
+            if (mode == DiskOpenMode.Create)
+                FilePermissions.CreatePrivate(path);
 
             // The server reads a log while it appends to it, and deletes files that are still open.
             SafeFileHandle handle = File.OpenHandle(path, fileMode, access, FileShare.ReadWrite | FileShare.Delete);
@@ -64,6 +66,8 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, IFileSyst
         RandomAccess.SetLength(handle, length);
         return length;
     });
+
+    public void CopyPermissionsFrom(string model) => FilePermissions.Copy(model, handle);
 
     // There is no portable call for this. It is only a hint: the next sync writes the data.
     public void WriteOut(long offset, long length)

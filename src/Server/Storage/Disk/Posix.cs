@@ -43,12 +43,15 @@ internal static partial class Posix
     private const int EmptyPath = 0x1000;
     private const uint WantsType = 1;
     private const uint WantsLinks = 4;
+    private const uint WantsOwner = 0x18;
     private const uint WantsInode = 0x100;
     private const int WorkingDirectory = -100;
     private const int NoEntry = 2;
     private const int NotDirectory = 20;
     private const int StatusSize = 256;
     private const int LinksOffset = 16;
+    private const int UserOffset = 20;
+    private const int GroupOffset = 24;
     private const int ModeOffset = 28;
     private const int InodeOffset = 32;
     private const int DeviceOffset = 136;
@@ -115,6 +118,15 @@ internal static partial class Posix
     [LibraryImport(Library, EntryPoint = "unlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Unlink(string path);
 
+    [LibraryImport(Library, EntryPoint = "fchown")]
+    public static partial int ChangeOwner(int descriptor, uint user, uint group);
+
+    [LibraryImport(Library, EntryPoint = "getegid")]
+    private static partial uint EffectiveGroup();
+
+    [LibraryImport(Library, EntryPoint = "getgroups")]
+    private static partial int SupplementaryGroups(int capacity, Span<uint> groups);
+
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int Status(int directory, string path, int flags, uint mask, byte* status);
 
@@ -147,6 +159,22 @@ internal static partial class Posix
     {
         byte* status = stackalloc byte[StatusSize];
         return TryGetStatus(descriptor, WantsLinks, status) && *(uint*)(status + LinksOffset) == 0;
+    }
+
+    /// <summary>Returns the owner of the file that a path names, or null if it is unknown, as it is on systems without statx.</summary>
+    public static unsafe (uint User, uint Group)? OwnerOf(string path)
+    {
+        byte* status = stackalloc byte[StatusSize];
+        return OperatingSystem.IsLinux() && TryGetStatus(WorkingDirectory, WantsOwner, status, path)
+            ? (*(uint*)(status + UserOffset), *(uint*)(status + GroupOffset))
+            : null;
+    }
+
+    /// <summary>Whether a group is the primary group of this process or one of its supplementary groups.</summary>
+    public static bool IsInGroup(uint group)
+    {
+        uint[] groups = new uint[Math.Max(0, SupplementaryGroups(0, []))];
+        return group == EffectiveGroup() || (SupplementaryGroups(groups.Length, groups) == groups.Length && groups.Contains(group));
     }
 
     /// <summary>Returns the identity of an open file, or null without statx.</summary>
@@ -206,11 +234,11 @@ internal static partial class Posix
     private static unsafe FileIdentity IdentityIn(byte* status) => new(*(ulong*)(status + DeviceOffset), *(ulong*)(status + InodeOffset));
 
     /// <summary>Calls statx, which musl before 1.2.5 and glibc before 2.28 do not export.</summary>
-    private static unsafe bool TryGetStatus(int descriptor, uint mask, byte* status)
+    private static unsafe bool TryGetStatus(int descriptor, uint mask, byte* status, string path = "")
     {
         try
         {
-            return !LacksStatx && Status(descriptor, "", EmptyPath, mask, status) == 0;
+            return !LacksStatx && Status(descriptor, path, EmptyPath, mask, status) == 0;
         }
         catch (EntryPointNotFoundException)
         {

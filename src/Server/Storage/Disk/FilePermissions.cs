@@ -1,0 +1,69 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Coordination.Server.Storage;
+
+/// <summary>The Unix mode and owner of files. On Windows, a new file inherits the access rules of its directory instead.</summary>
+internal static class FilePermissions
+{
+    /// <summary>The mode of every new file, because logs and snapshots contain all znode data.</summary>
+    public const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private const UnixFileMode Group = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute;
+    private const UnixFileMode Everyone = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+    private const uint Unchanged = uint.MaxValue;
+
+    /// <summary>Creates a private, empty file unless the file exists.</summary>
+    public static void CreatePrivate(string path)
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+
+        FileStreamOptions options = new()
+        {
+            Mode = FileMode.OpenOrCreate,
+            Access = FileAccess.Write,
+            Share = FileShare.ReadWrite | FileShare.Delete,
+            UnixCreateMode = Private,
+        };
+        new FileStream(path, options).Dispose();
+    }
+
+    /// <inheritdoc cref="IDiskFile.CopyPermissionsFrom"/>
+    public static void Copy(string model, SafeFileHandle file)
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+
+        try
+        {
+            UnixFileMode mode = File.GetUnixFileMode(model);
+            int descriptor = (int)file.DangerousGetHandle();
+
+            // Only the superuser can give a file away. Another group must not get the access that was meant for the model's group.
+            bool hasGroup = Posix.OwnerOf(model) is { } owner
+                && (Posix.ChangeOwner(descriptor, owner.User, owner.Group) == 0 || Posix.ChangeOwner(descriptor, Unchanged, owner.Group) == 0);
+            File.SetUnixFileMode(file, hasGroup ? mode : mode & ~Group);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The model does not exist, or the file system has no modes. The file stays private.
+        }
+    }
+
+    /// <summary>Describes who else can access a file. Read access for a group of this process does not count.</summary>
+    /// <returns>Null if nobody can.</returns>
+    public static string? FindExposure(string path)
+    {
+        if (OperatingSystem.IsWindows())
+            return null;
+
+        // Kubernetes adds a pod's fsGroup to the supplementary groups, and makes mounted secrets readable for it.
+        return (File.GetUnixFileMode(path) & (Group | Everyone)) switch
+        {
+            UnixFileMode.None => null,
+            UnixFileMode.GroupRead when Posix.OwnerOf(path) is { } owner =>
+                Posix.IsInGroup(owner.Group) ? null : $"readable by group {owner.Group}, to which the server does not belong",
+            _ => "accessible to other users",
+        };
+    }
+}
