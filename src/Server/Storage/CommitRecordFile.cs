@@ -23,6 +23,9 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
 
     private readonly string _path = Path.Combine(options.SnapshotFiles, Name);
 
+    /// <summary>Whether the last server that used the directory was an ensemble member.</summary>
+    public bool IsOfMember => EpochFiles.Exist(disk, options.SnapshotFiles) && TryRead()?.Committed != Everything;
+
     /// <summary>Reads a starting member's record, creating the file if needed. Call it before the epoch files are created.</summary>
     /// <param name="last">The end of the log.</param>
     public CommitRecord Open(Zxid last)
@@ -79,7 +82,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     /// <summary>Marks a former member's directory as standalone, so its whole log counts as committed if it rejoins.</summary>
     public void MarkStandalone()
     {
-        if (EpochFiles.Exist(disk, options.SnapshotFiles) && TryRead()?.Committed != Everything)
+        if (IsOfMember)
             Replace(CommitRecord.None with { Committed = Everything });
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
@@ -12,6 +13,9 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     public const string Name = "quarantine";
 
     private const int CopyBytes = 1 << 20;
+
+    /// <summary>The prefix of the complete, shortened copy of a log that is about to replace the original.</summary>
+    private const string Shortened = "shortened-";
 
     /// <summary>The number of unused quarantine folders.</summary>
     public int Room => FreeSlots().Count();
@@ -30,8 +34,58 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     /// <summary>Moves all snapshots and then all logs, durably. After a crash, the same call moves the rest.</summary>
     public void MoveAll(int slot) => Keep(slot, Move);
 
-    /// <summary>Copies all snapshots and logs, durably.</summary>
-    public void CopyAll(int slot) => Keep(slot, Copy);
+    /// <summary>
+    /// Puts all snapshots and logs into a folder, durably, and leaves the given data in place. Only that data is duplicated. The logs go
+    /// newest first, so that a crash leaves no gap between them.
+    /// </summary>
+    /// <param name="slot">The folder.</param>
+    /// <param name="kept">The number of bytes to leave in place, by path.</param>
+    /// <exception cref="DataDirectoryException">There is too little free space. Nothing was changed.</exception>
+    public void TakeAll(int slot, IReadOnlyDictionary<string, long> kept)
+    {
+        foreach ((_, string directory) in Sources())
+            RequireSpace(directory, kept);
+
+        Keep(slot, (from, to) =>
+        {
+            bool isKept = kept.TryGetValue(from, out long length);
+            if (isKept && length == LengthOf(from))
+            {
+                Copy(from, to);
+                return;
+            }
+
+            string directory = Path.GetDirectoryName(from)!;
+            if (isKept)
+            {
+                string unfinished = Path.Combine(directory, DataFileName.Unfinished(Path.GetFileName(from)));
+                Copy(from, unfinished, length);
+                disk.Rename(unfinished, Path.Combine(directory, Shortened + Path.GetFileName(from)));
+                disk.SyncDirectory(directory);
+            }
+
+            Move(from, to);
+            disk.SyncDirectory(Path.GetDirectoryName(to)!);
+            disk.SyncDirectory(directory);
+            if (isKept)
+                FinishShortening();
+        });
+    }
+
+    /// <summary>Puts a shortened log in the place of its original, or drops it if a crash has left the original in place.</summary>
+    public void FinishShortening()
+    {
+        foreach (DiskEntry file in disk.List(options.LogFiles).Where(static file => file.Name.StartsWith(Shortened, StringComparison.Ordinal)))
+        {
+            string shortened = Path.Combine(options.LogFiles, file.Name);
+            string original = Path.Combine(options.LogFiles, file.Name[Shortened.Length..]);
+            if (disk.Exists(original))
+                disk.Delete(shortened);
+            else
+                disk.Rename(shortened, original);
+            disk.SyncDirectory(options.LogFiles);
+        }
+    }
 
     private static string PathOf(string root, int slot) => Path.Combine(root, Name, slot.ToString(CultureInfo.InvariantCulture));
 
@@ -48,8 +102,34 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     [
         .. disk.List(directory).Select(static entry => entry.Name)
             .Where(static name => DataFileName.TryParseSnapshot(name, out _, out _) || DataFileName.TryParseLog(name, out _))
-            .OrderDescending(StringComparer.Ordinal),
+            .OrderByDescending(static name => DataFileName.TryParseLog(name, out Zxid first) ? first.Value : long.MaxValue)
+            .ThenByDescending(static name => name, StringComparer.Ordinal),
     ];
+
+    private long LengthOf(string path)
+    {
+        using IDiskFile file = disk.Open(path, DiskOpenMode.Read);
+        return file.Length;
+    }
+
+    private void RequireSpace(string directory, IReadOnlyDictionary<string, long> kept)
+    {
+        long needed = 0;
+        foreach (string name in DataFiles(directory))
+        {
+            using IDiskFile file = disk.Open(Path.Combine(directory, name), DiskOpenMode.Read);
+            if (kept.TryGetValue(file.Path, out long length))
+                needed += Math.Min(length, LogTail.FindDataEnd(file, 0));
+        }
+
+        long free = disk.Space(directory).Free;
+        if (free < needed)
+        {
+            throw new DataDirectoryException(
+                $"Accepting the loss needs {needed} bytes for a copy of the data that stays in '{directory}', but only {free} are free. "
+                + "Nothing was changed. Free some space and start the member again.");
+        }
+    }
 
     private void Keep(int slot, Action<string, string> transfer)
     {
@@ -79,14 +159,18 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         }
     }
 
-    private void Copy(string from, string to)
+    /// <summary>Copies a file or its beginning. The padding of a log stays sparse.</summary>
+    private void Copy(string from, string to, long? length = null)
     {
         using IDiskFile source = disk.Open(from, DiskOpenMode.Read);
         using IDiskFile target = disk.Open(to, DiskOpenMode.Create);
-        byte[] buffer = new byte[CopyBytes];
+        target.CopyPermissionsFrom(from);
+        long end = length ?? LogTail.FindDataEnd(source, 0);
+        byte[] buffer = new byte[Math.Min(CopyBytes, end)];
         long offset = 0;
-        for (int count; (count = source.Read(buffer, offset)) > 0; offset += count)
+        for (int count; (count = source.Read(buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - offset)), offset)) > 0; offset += count)
             target.Write(buffer.AsSpan(0, count), offset);
+        target.SetLength(length ?? source.Length);
         target.Sync();
     }
 }

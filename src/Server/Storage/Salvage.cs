@@ -5,16 +5,13 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Carries out an operator's decision to accept data loss on a member. It first copies all files to the quarantine folder. The member then
-/// keeps the readable prefix of its history, resets its commit record, and can vote again.
+/// Carries out an operator's decision to accept data loss on a member. All its files go to the quarantine folder. The member keeps the
+/// readable prefix of its history, resets its commit record, and can vote again.
 /// </summary>
 internal sealed class Salvage(IDisk disk, StorageOptions options)
 {
     /// <summary>The empty file in the data directory with which an operator accepts the loss.</summary>
     public const string PermissionName = "accept-data-loss";
-
-    private readonly SnapshotStore _snapshots = new(disk, options.SnapshotFiles, options.MaxEntryLength);
-    private readonly LogReader _log = new(disk, options.LogFiles, options.MaxEntryLength);
 
     /// <summary>Salvages the directory if the operator has created the permission file, and then deletes that file.</summary>
     /// <param name="load">Builds the tree, and throws if a file cannot be decoded.</param>
@@ -26,17 +23,17 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
             return null;
 
         using DataDirectory locked = DataDirectory.Open(disk, options, []);
-        new SnapshotInstallation(disk, options, _snapshots).Finish([]);
+        new SnapshotInstallation(disk, options, new SnapshotStore(disk, options.SnapshotFiles, options.MaxEntryLength)).Finish([]);
         Quarantine quarantine = new(disk, options);
+        quarantine.FinishShortening();
+        (Zxid last, Dictionary<string, long> kept) = Plan(load);
         string copy = "";
         if (quarantine.HasFilesToKeep)
         {
             int slot = quarantine.NextSlot();
-            quarantine.CopyAll(slot);
-            copy = $", and a copy of its earlier files is in '{quarantine.PathOf(slot)}'";
+            quarantine.TakeAll(slot, kept);
+            copy = $", and its earlier files are in '{quarantine.PathOf(slot)}'";
         }
-
-        Zxid last = KeepReadable(load);
 
         // With its old epoch, the shortened history would win elections against longer ones.
         SmallFile.Replace(
@@ -50,51 +47,64 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
         return $"'{permission}' was found and removed. The member's history now ends at {last}{copy}";
     }
 
-    private Zxid KeepReadable(Action<StorageRecovery> load)
+    /// <summary>Finds the end of the readable history, and the length of each file that recovery needs to reach it. Changes nothing.</summary>
+    private (Zxid Last, Dictionary<string, long> Kept) Plan(Action<StorageRecovery> load)
     {
+        DryRunDisk trial = new(disk);
+        LogReader log = new(trial, options.LogFiles, options.MaxEntryLength);
+        StorageRecovery found = KeepReadable(trial, log, load);
+        Dictionary<string, long> kept = new(StringComparer.Ordinal);
+        if (found.Snapshot is { } snapshot)
+            kept[snapshot.Path] = snapshot.Length;
+        foreach ((_, string path) in log.FilesBehind(found.Snapshot?.Last ?? Zxid.Zero))
+        {
+            using IDiskFile file = trial.Open(path, DiskOpenMode.Read);
+            kept[path] = file.Length;
+        }
+
+        return (found.Last, kept);
+    }
+
+    private StorageRecovery KeepReadable(DryRunDisk trial, LogReader log, Action<StorageRecovery> load)
+    {
+        SnapshotStore snapshots = new(trial, options.SnapshotFiles, options.MaxEntryLength);
         while (true)
         {
             try
             {
-                var found = StorageRecovery.Examine(disk, options, _snapshots, []);
+                var found = StorageRecovery.Examine(trial, options, snapshots, []);
                 load(found);
-                return found.Last;
+                return found;
             }
             catch (CorruptLogException damage)
             {
-                CutLog(damage.Path, damage.Offset);
+                CutLog(trial, log, damage.Path, damage.Offset);
             }
             catch (CorruptSnapshotException damage)
             {
-                SmallFile.Remove(disk, damage.Path);
+                trial.Delete(damage.Path);
             }
             catch (DataDirectoryException)
             {
-                SnapshotChoice choice = _snapshots.FindNewest();
+                SnapshotChoice choice = snapshots.FindNewest();
                 if (choice.Damaged.Count > 0)
-                    SmallFile.Remove(disk, choice.Damaged[0].File.Path);
-                else if (choice.File is null && _log.Files() is [var first, ..])
-                    CutLog(first.Path, 0);
+                    trial.Delete(choice.Damaged[0].File.Path);
+                else if (choice.File is null && log.Files() is [var first, ..])
+                    CutLog(trial, log, first.Path, 0);
                 else
                     throw;
             }
         }
     }
 
-    private void CutLog(string path, long offset)
+    private static void CutLog(DryRunDisk trial, LogReader log, string path, long offset)
     {
-        foreach ((_, string later) in _log.Files().SkipWhile(file => file.Path != path).Skip(1).Reverse().ToArray())
-            SmallFile.Remove(disk, later);
-        using (IDiskFile file = disk.Open(path, DiskOpenMode.ReadWrite))
-        {
-            if (offset > FileHeader.Length && offset < file.Length)
-            {
-                file.SetLength(offset);
-                file.Sync();
-                return;
-            }
-        }
-
-        SmallFile.Remove(disk, path);
+        foreach ((_, string later) in log.Files().SkipWhile(file => file.Path != path).Skip(1))
+            trial.Delete(later);
+        using IDiskFile file = trial.Open(path, DiskOpenMode.ReadWrite);
+        if (offset > FileHeader.Length && offset < file.Length)
+            file.SetLength(offset);
+        else
+            trial.Delete(path);
     }
 }

@@ -51,6 +51,7 @@ internal sealed partial class StorageEngine
     {
         if (Recovery.Snapshot is { } newest)
             new SnapshotInstallation(_disk, _options, _snapshots).Fence(newest.Last, notes);
+        notes.RemoveAll(Recovery.Notes.Contains);
     }
 
     /// <summary>Removes the history after a transaction.</summary>

@@ -129,6 +129,7 @@ internal sealed class StorageRecovery
 
         foreach ((SnapshotFile file, CorruptSnapshotException error) in choice.Damaged)
             RequireCovered(file, error, scan, !unseen.Contains(file.Last), notes);
+        notes.AddRange(scan.Skipped.DistinctBy(static damage => damage.Path).Select(UnneededDamage));
         if (scan.Repeats > 0)
             notes.Add(
                 $"Skipped {scan.Repeats} duplicate transactions in the logs. Apache ZooKeeper can leave such duplicates "
@@ -139,6 +140,10 @@ internal sealed class StorageRecovery
             _repeat = more => Examine(disk, options, snapshots, more),
         };
     }
+
+    /// <summary>The note about a part of a log that cannot be read, but that recovery does not need.</summary>
+    public static string UnneededDamage(StorageException error) =>
+        $"Skipped log data that the newest snapshot already contains: {error.Damage ?? error.Message}. Nothing is lost, but check the disk.";
 
     private static void RequireNew(SnapshotChoice choice, LogScan scan, StorageOptions options)
     {

@@ -1,4 +1,7 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Commands;
@@ -59,6 +62,24 @@ internal sealed class OfflineTarget
         if (_options.DataLogDirectory is not null)
             DataDirectory.RefuseMixedDirectories(Disk, _options);
         return StorageRecovery.Examine(Disk, _options, Snapshots, []);
+    }
+
+    /// <summary>Runs the storage code of a start, without changing a file or accepting a loss.</summary>
+    /// <returns>The files that it uses and their content, or the reason why a member would start without them.</returns>
+    /// <exception cref="StorageException">A start would fail.</exception>
+    public (StorageRecovery Found, RecoveredState State, string? Unusable) DryRun()
+    {
+        DryRunDisk disk = new(Disk);
+        disk.Delete(Path.Combine(_options.DataDirectory, Salvage.PermissionName));
+        if (!new CommitRecordFile(disk, _options).IsOfMember)
+        {
+            using StorageEngine engine = StorageEngine.Open(disk, _options);
+            return (engine.Recovery, ReplicaRecovery.Rebuild(engine.Recovery), null);
+        }
+
+        using MemberStore store = MemberStore.Open(disk, _options with { RepairsDamage = true });
+        RecoveredState state = store.Recover(ZabOptions.DefaultHistoryBytes).State;
+        return (store.Engine.Recovery, state, store.Engine.Unusable);
     }
 
     private static StorageOptions OptionsOf(string path, string? logs)

@@ -7,7 +7,7 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Commands;
 
 /// <summary>
-/// Checks every byte of a log, a snapshot or a directory. For a directory, it also rebuilds the tree as a start does. It changes nothing,
+/// Checks every byte of a log, a snapshot or a directory. For a directory, it also makes a dry run of the start. It changes nothing,
 /// and exits with code 4 on any damage, even damage that a start would tolerate.
 /// </summary>
 internal sealed class VerifyCommand : IDisposable
@@ -45,14 +45,22 @@ internal sealed class VerifyCommand : IDisposable
             CheckLog(path);
         try
         {
-            StorageRecovery found = _target.Examine();
-            Report(found, ReplicaRecovery.Rebuild(found));
+            (StorageRecovery found, RecoveredState state, string? unusable) = _target.DryRun();
+            if (unusable is null)
+                Report(found, state);
+            else
+                Unusable("without a vote", unusable);
         }
         catch (StorageException error)
         {
-            _isDamaged = true;
-            _line.Begin("start").Add("state", "refused").Add("reason", error.Message).End();
+            Unusable("refused", error.Message);
         }
+    }
+
+    private void Unusable(string state, string reason)
+    {
+        _isDamaged = true;
+        _line.Begin("start").Add("state", state).Add("reason", reason).End();
     }
 
     private void Report(StorageRecovery found, RecoveredState state)

@@ -31,14 +31,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
 
         // The epochs are validated first, so that no file is removed from a directory that is then refused.
         Epochs = EpochFiles.Open(disk, options.SnapshotFiles, engine.Last);
-        try
-        {
-            engine.Fence(_notes);
-        }
-        catch (StorageException e) when (options.RepairsDamage && e.Damage is { } damage)
-        {
-            engine.SetAside(damage);
-        }
+        engine.Fence(_notes);
     }
 
     public StorageEngine Engine { get; }

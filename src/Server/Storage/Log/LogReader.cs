@@ -43,6 +43,9 @@ internal sealed class LogScan
     /// <summary>The files that were created but never received a record.</summary>
     public List<string> Empty { get; } = [];
 
+    /// <summary>The damaged records that were skipped because they are not after the zxid at which the scan began.</summary>
+    public List<CorruptLogException> Skipped { get; } = [];
+
     /// <summary>Records the next transaction.</summary>
     public void Advance(Zxid next)
     {
@@ -152,14 +155,14 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     {
         Zxid last = Zxid.Zero;
         long lastRecord = -1;
-        LogReadStatus status;
-        for (bool isFirst = true; (status = reader.Read()) == LogReadStatus.Record; isFirst = false)
+        LogTailVerdict verdict;
+        while (MoveNext(reader, last, after, scan, out verdict))
         {
             last = reader.Zxid;
             lastRecord = reader.Offset;
             if (reader.HasChangedMarker)
                 scan.ChangedMarkers.Add((path, reader.NextOffset - 1));
-            if (isFirst && named is { } first && last != first)
+            if (reader.Offset == FileHeader.Length && named is { } first && last != first)
                 throw Damaged(path, reader.Offset, $"it begins with transaction {last}, but its name says {first}");
             if (last <= after)
                 continue;
@@ -180,11 +183,26 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
 
         if (lastRecord >= 0)
             scan.Files.Add((path, lastRecord));
-        LogTailVerdict verdict = LogTail.Judge(reader, status, last, maxEntryLength);
-        if (verdict.Kind == LogTailKind.Damaged)
-            throw Damaged(path, verdict.Offset, verdict.Reason);
         if (verdict.Kind == LogTailKind.Torn)
             scan.Torn.Add((path, verdict));
+    }
+
+    /// <summary>
+    /// Moves to the next valid record, or returns false with the way the file ends. Damage is skipped only if the records around it prove
+    /// that it hides no transaction after <c>after</c>.
+    /// </summary>
+    private bool MoveNext(LogSegmentReader reader, Zxid last, Zxid after, LogScan scan, out LogTailVerdict verdict)
+    {
+        LogReadStatus status = reader.Read();
+        verdict = status == LogReadStatus.Record ? default : LogTail.Judge(reader, status, last, maxEntryLength);
+        if (verdict.Kind != LogTailKind.Damaged)
+            return status == LogReadStatus.Record;
+
+        CorruptLogException damage = Damaged(reader.File.Path, verdict.Offset, verdict.Reason);
+        if (last >= after || verdict.Next < 0 || reader.ReadAt(verdict.Next) != LogReadStatus.Record || reader.Zxid > after.Next)
+            throw damage;
+        scan.Skipped.Add(damage);
+        return true;
     }
 
     /// <summary>Calls the handler. An undecodable entry with a valid checksum is damage, because its transaction is unknown.</summary>

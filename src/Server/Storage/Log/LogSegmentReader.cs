@@ -101,6 +101,13 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
         return LogReadStatus.Record;
     }
 
+    /// <summary>Reads the record at an offset, and continues from there.</summary>
+    public LogReadStatus ReadAt(long offset)
+    {
+        NextOffset = offset;
+        return Read();
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

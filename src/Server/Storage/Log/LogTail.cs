@@ -21,7 +21,8 @@ internal enum LogTailKind
 /// <param name="Kind">How the file ends.</param>
 /// <param name="Offset">The offset after the last valid record.</param>
 /// <param name="Reason">A description for messages.</param>
-internal readonly record struct LogTailVerdict(LogTailKind Kind, long Offset, string Reason);
+/// <param name="Next">After damage, the offset of the next valid record; otherwise, or if there is none, -1.</param>
+internal readonly record struct LogTailVerdict(LogTailKind Kind, long Offset, string Reason, long Next = -1);
 
 /// <summary>
 /// Decides whether the bytes after a file's last valid record are padding, a torn write or damage. Apache's format does not mark what was
@@ -66,9 +67,9 @@ internal static class LogTail
             lostSector = IsLost(reader.File, end - 1, start);
         if (AlteredRecord.IsAt(reader.File, start, next >= 0 ? next : dataEnd, maxEntryLength))
             return new LogTailVerdict(LogTailKind.Damaged, start,
-                $"{what}; the record was written completely, and one of its fields has changed since");
+                $"{what}; the record was written completely, and one of its fields has changed since", next);
         if (next >= 0 && !(lostSector && dataEnd - start <= MaxUnsyncedBytes))
-            return new LogTailVerdict(LogTailKind.Damaged, start, $"{what}, and a valid record follows at offset {next}");
+            return new LogTailVerdict(LogTailKind.Damaged, start, $"{what}, and a valid record follows at offset {next}", next);
         if (lostSector)
             return new LogTailVerdict(LogTailKind.Torn, start, $"{what}; one of its sectors was never written");
 

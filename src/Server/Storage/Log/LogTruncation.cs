@@ -25,13 +25,13 @@ internal sealed class LogTruncation
 
     /// <summary>Truncates the history. No log or snapshot may be written during the call.</summary>
     /// <param name="last">The last transaction to keep.</param>
-    /// <returns>False if the files do not contain that transaction and the history up to it. Nothing is changed in that case.</returns>
-    /// <exception cref="StorageException">The files are damaged, or the disk failed.</exception>
+    /// <returns>False if the files do not contain that transaction and an intact history around it. Nothing is changed in that case.</returns>
+    /// <exception cref="StorageException">The disk failed.</exception>
     public bool Run(Zxid last)
     {
         List<SnapshotFile> all = _snapshots.Files();
         List<SnapshotFile> beyond = all.FindAll(file => IsBeyond(file, last));
-        if (FindBase(all, beyond) is not { } start || FindCut(start.Last, last) is not { } cut)
+        if (FindBase(all, beyond) is not { } start || TryFindCut(start.Last, last) is not { } cut)
             return false;
 
         foreach (SnapshotFile file in beyond)
@@ -67,6 +67,19 @@ internal sealed class LogTruncation
         }
 
         return null;
+    }
+
+    private LogCut? TryFindCut(Zxid start, Zxid last)
+    {
+        try
+        {
+            return FindCut(start, last);
+        }
+        catch (CorruptLogException)
+        {
+            // Startup tolerates damage before the newest snapshot. The leader can still replace these files with a snapshot.
+            return null;
+        }
     }
 
     /// <summary>Reads the whole log after the snapshot, so that any gap or damage is found before a file is changed.</summary>

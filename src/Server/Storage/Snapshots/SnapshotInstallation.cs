@@ -71,10 +71,24 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     /// <param name="notes">Receives a note about the removed files.</param>
     public void Fence(Zxid newest, List<string> notes)
     {
-        if (IsInLog(newest))
+        List<string> logs;
+        try
+        {
+            if (IsInLog(newest))
+                return;
+            logs = LogsUpTo(newest);
+        }
+        catch (StorageException error) when (error is CorruptLogException or DiskException)
+        {
+            // Recovery has read all that it needs. The files can stay, because no reader of older history accepts the damage or a gap.
+            notes.Add(StorageRecovery.UnneededDamage(error));
             return;
+        }
 
-        int removed = RemoveBefore(newest);
+        Remove(options.LogFiles, logs);
+        List<string> older = [.. snapshots.Files().Where(file => file.Last < newest).Select(static file => file.Path)];
+        Remove(options.SnapshotFiles, older);
+        int removed = logs.Count + older.Count;
         if (removed > 0)
             notes.Add(
                 $"Removed {removed} files older than the snapshot of {newest}. The snapshot came from a leader, and the local log does "
@@ -111,22 +125,9 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         Remove(options.SnapshotFiles, [.. snapshots.Files().Select(static file => file.Path).Where(path => path != kept)]);
     }
 
-    /// <summary>Removes the snapshots older than the given one, and the logs that have no transaction after it.</summary>
-    private int RemoveBefore(Zxid newest)
-    {
-        List<(Zxid First, string Path)> logs = _log.Files();
-        List<string> doomed = [];
-        for (int i = 0; i < logs.Count && logs[i].First <= newest; i++)
-        {
-            if (_log.ReadFile(logs[i].Path).Last <= newest)
-                doomed.Add(logs[i].Path);
-        }
-
-        Remove(options.LogFiles, doomed);
-        List<string> older = [.. snapshots.Files().Where(file => file.Last < newest).Select(static file => file.Path)];
-        Remove(options.SnapshotFiles, older);
-        return doomed.Count + older.Count;
-    }
+    /// <summary>The logs that have no transaction after the given one.</summary>
+    private List<string> LogsUpTo(Zxid newest) =>
+        [.. _log.Files().Where(log => log.First <= newest && _log.ReadFile(log.Path).Last <= newest).Select(static log => log.Path)];
 
     private void Remove(string directory, List<string> paths)
     {
