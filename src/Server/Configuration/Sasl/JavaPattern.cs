@@ -106,7 +106,8 @@ internal sealed partial class JavaPattern
     [GeneratedRegex(@"\G([$^]|\\[AZz])", RegexOptions.ExplicitCapture, TimeoutMilliseconds)]
     private static partial Regex Anchor();
 
-    [GeneratedRegex(@"\G(\\(x(?<code>[0-9A-Fa-f]{2})|u(?<code>[0-9A-Fa-f]{4})|[^A-Za-z0-9])|[^\\])", RegexOptions.ExplicitCapture, TimeoutMilliseconds)]
+    [GeneratedRegex(
+        @"\G(\\(x(?<code>[0-9A-Fa-f]{2})|u(?<code>[0-9A-Fa-f]{4})|[^A-Za-z0-9])|[^\\])", RegexOptions.ExplicitCapture, TimeoutMilliseconds)]
     private static partial Regex Literal();
 
     private string ReadAlternatives()

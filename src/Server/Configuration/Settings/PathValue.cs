@@ -66,7 +66,9 @@ internal static partial class PathValue
         foreach (ServerSetting setting in ServerSettings.Supported.Where(IsPath))
         {
             string path = setting.Show(options);
-            if (Variable().Match(path) is not { Success: true } variable || IsDerived(setting, options) || File.Exists(JaasConfiguration.PathOf(path)))
+            if (Variable().Match(path) is not { Success: true } variable)
+                continue;
+            if (IsDerived(setting, options) || File.Exists(JaasConfiguration.PathOf(path)))
                 continue;
 
             string cause = $"{setting.Key} contains '{variable.Value}', which the server does not expand";
