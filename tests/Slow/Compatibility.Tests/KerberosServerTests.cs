@@ -83,7 +83,7 @@ public sealed class KerberosServerTests
             ["authProvider.1"] = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
             ["sessionRequireClientSASLAuth"] = "true",
             ["kerberos.removeRealmFromPrincipal"] = "true",
-            ["security.auth_to_local"] = "RULE:[2:$1@$0](kafka@.*)s/(.*)@.*/service-$1/ DEFAULT",
+            ["security.auth_to_local"] = @"RULE:[2:$1@$0](kafka@\\QTEST.LOCAL\\E$)s/(.*)@.*/service-$1/ DEFAULT",
             ["superUser"] = "admin",
         },
         SystemProperties = new Dictionary<string, string>
