@@ -65,6 +65,13 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
     /// <summary>The transaction of <see cref="Entry"/>.</summary>
     public Zxid Zxid => LogRecord.ZxidOf(Entry);
 
+    /// <summary>Reads the record at an offset, and continues from there.</summary>
+    public LogReadStatus ReadAt(long offset)
+    {
+        NextOffset = offset;
+        return Read();
+    }
+
     /// <summary>Reads the record at <see cref="NextOffset"/>.</summary>
     public LogReadStatus Read()
     {
@@ -99,13 +106,6 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
 
         _entryLength = length;
         return LogReadStatus.Record;
-    }
-
-    /// <summary>Reads the record at an offset, and continues from there.</summary>
-    public LogReadStatus ReadAt(long offset)
-    {
-        NextOffset = offset;
-        return Read();
     }
 
     /// <inheritdoc/>
