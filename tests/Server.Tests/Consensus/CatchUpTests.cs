@@ -1,0 +1,59 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Tests.Consensus.World;
+
+namespace Coordination.Server.Tests.Consensus;
+
+/// <summary>A learner that needs the log files joins although every write evicts an entry from the history in memory.</summary>
+public sealed class CatchUpTests
+{
+    [Theory]
+    [InlineData(true, false, false)]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public void A_learner_that_is_faster_than_the_writers_joins(bool isOwn, bool isObserver, bool needsSnapshot)
+    {
+        CoreScript leader = new(sid: 3, voters: 3, observers: 1, options: static options => options with { MaxHistoryBytes = 400 });
+        leader.Vote(from: 1, leader: 3);
+        leader.Vote(from: 2, leader: 3);
+        ScriptLink follower = leader.Comes(isOwn: true, sid: 1, accepted: 0);
+        follower.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000");
+        Write(50);
+
+        ScriptLink late = leader.Comes(isOwn, sid: isObserver ? 4 : 2, accepted: 1, isObserver);
+        Zxid sent = Zxid.Create(1, 5);
+        late.Hears($"AckEpoch {(needsSnapshot ? Zxid.Zero : sent)} FFFFFFFF");
+        leader.Turn(core =>
+        {
+            if (needsSnapshot)
+                core.SnapshotSent(late.Link, sent);
+            else
+                core.HistoryLocated(late.Link, sent);
+        });
+
+        // The writers add one entry for every two that the learner receives.
+        for (int round = 0; round < 10 && !late.Link.Learner!.IsLive; round++)
+        {
+            TransferOrder order = leader.Transfers[^1];
+            Assert.Equal((TransferKind.SendHistory, sent), (order.Kind, order.After));
+            Assert.True(order.UpTo <= leader.Core.LastCommitted);
+            Write((order.UpTo.Counter - sent.Counter + 1) / 2);
+            sent = order.UpTo;
+            leader.Turn(core => core.HistorySent(late.Link, order.UpTo));
+        }
+
+        string[] packets = late.Says();
+        Assert.Equal("NewLeader 0x100000000 config", packets[^1]);
+        Assert.Equal(
+            Enumerable.Range((int)sent.Counter + 1, (int)(leader.Core.LastCommitted.Counter - sent.Counter))
+                .Select(static counter => $"Commit {Zxid.Create(1, (uint)counter)}"),
+            packets.Where(static packet => packet.StartsWith("Commit ", StringComparison.Ordinal)));
+
+        void Write(long count)
+        {
+            for (int i = 0; i < count; i++)
+                follower.Hears($"Ack {leader.Propose()}");
+        }
+    }
+}

@@ -1,0 +1,132 @@
+using System.Diagnostics;
+using System.Globalization;
+using Coordination.Protocol;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Testing;
+
+namespace Coordination.Server.Slow.Tests.Liveness;
+
+/// <summary>A follower restarts while a client writes 10 KB 60 times per second.</summary>
+[Collection(nameof(Exclusive))]
+public sealed class CatchUpUnderLoadTests
+{
+    private const int ValueSize = 10_000;
+    private const int Window = 100;
+
+    private static readonly SetDataRequest Write = new("/value", new byte[ValueSize], -1);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    /// <summary>The settings are the defaults. The tree has 40 MB and the newest log 150 MB, of which the follower misses 11 MB.</summary>
+    [Theory]
+    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Apache)]
+    public async Task A_restarted_follower_joins_while_writes_continue(MemberKind kind)
+    {
+        const long MaxBytesRead = 40_000_000;
+        LinuxOnly.Require();
+        await using ProgramEnsemble ensemble = await StartAsync(tickTime: 2000, initLimit: 10);
+        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        ProgramMember follower = ensemble.Members.First(member => member != leader);
+        using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
+        await FillAsync(client, znodes: 4000);
+        while (!leader.HasLogged("Wrote the snapshot"))
+            await PipelineAsync(client, 1000, OpCode.SetData, Write with { Data = [] }, window: 1000);
+        await PipelineAsync(client, 14_000, OpCode.SetData, Write);
+        int epoch = await ensemble.WriteAsync(follower);
+        await follower.StopAsync();
+        await PipelineAsync(client, 1100, OpCode.SetData, Write);
+
+        long before = BytesRead(leader);
+        long start = Stopwatch.GetTimestamp();
+        follower.Kind = kind;
+        follower.Start();
+        await WriteUntilAsync(ensemble, client, async () => BytesRead(leader) - before > MaxBytesRead || await FollowsAsync(follower));
+
+        long read = BytesRead(leader) - before;
+        Assert.True(read <= MaxBytesRead, $"The leader read {read} bytes.\n{ensemble}");
+        ProofReport.Line($"catch-up: {kind} joined in {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; the leader read {read} bytes");
+        Assert.True(leader.HasLogged($"(server {follower.Id}): AskFiles from"), ensemble.ToString());
+        Assert.False(leader.HasLogged($"(server {follower.Id}): Snapshot from 0x{epoch:x}"), ensemble.ToString());
+        await AssertCaughtUpAsync(client, follower, epoch);
+    }
+
+    [Fact]
+    public async Task A_follower_that_is_slower_than_the_writers_causes_a_warning_and_joins_once_it_is_faster()
+    {
+        await using ProgramEnsemble ensemble = await StartAsync(tickTime: 1000, initLimit: 30);
+        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        ProgramMember follower = ensemble.Members.First(member => member != leader);
+        int epoch = await ensemble.WriteAsync(follower);
+        await follower.StopAsync();
+        using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
+        await FillAsync(client, znodes: 2000);
+        await using ThrottlingProxy proxy = new(ensemble.QuorumPortOf(leader), bytesPerSecond: 150_000);
+        string settings = await File.ReadAllTextAsync(follower.ConfigurationFile, Cancellation);
+        settings = settings.Replace($":{ensemble.QuorumPortOf(leader)}:", $":{proxy.Port}:", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(follower.ConfigurationFile, settings, Cancellation);
+
+        follower.Start();
+        await WriteUntilAsync(ensemble, client, () => Task.FromResult(leader.HasLogged($"Server {follower.Id} is not catching up")));
+        Assert.False(await FollowsAsync(follower));
+
+        proxy.RemoveLimit();
+        await WriteUntilAsync(ensemble, client, () => FollowsAsync(follower));
+        await AssertCaughtUpAsync(client, follower, epoch);
+    }
+
+    private static async Task AssertCaughtUpAsync(RawClient client, ProgramMember follower, int epoch)
+    {
+        RawReply last = await client.CallAsync(OpCode.SetData, Write with { Data = [1, 2, 3] });
+        Assert.Equal(epoch, new Zxid(last.Header.Zxid).Epoch);
+        using RawClient reader = await RawClient.ConnectAsync(follower.Endpoint);
+        await reader.CallAsync(OpCode.Sync, new SyncRequest("/"));
+        Assert.Equal([1, 2, 3], await reader.ReadAsync("/value"));
+    }
+
+    private static async Task<bool> FollowsAsync(ProgramMember member) => await member.ModeAsync(Cancellation) == "follower";
+
+    /// <summary>Every write must succeed, and none waits for the check of the condition.</summary>
+    private static async Task WriteUntilAsync(ProgramEnsemble ensemble, RawClient client, Func<Task<bool>> condition)
+    {
+        Task waiting = Eventually.HoldsAsync(condition, EnsembleFaults.Patience, ensemble.ToString, Cancellation);
+        using PeriodicTimer timer = new(TimeSpan.FromSeconds(1.0 / 60));
+        while (!waiting.IsCompleted && await timer.WaitForNextTickAsync(Cancellation))
+            await PipelineAsync(client, 1, OpCode.SetData, Write);
+        await waiting;
+    }
+
+    private static async Task FillAsync(RawClient client, int znodes)
+    {
+        await client.CreateAsync("/value", []);
+        CreateRequest create = new("/n-", new byte[ValueSize], Acl.Open, CreateMode.PersistentSequential);
+        await PipelineAsync(client, znodes, OpCode.Create, create);
+    }
+
+    private static async Task PipelineAsync<TRequest>(RawClient client, int count, OpCode operation, TRequest request, int window = Window)
+        where TRequest : IJuteRecord<TRequest>
+    {
+        for (; count > 0; count -= window)
+        {
+            for (int i = 0; i < Math.Min(count, window); i++)
+                await client.SendAsync(operation, request);
+            for (int i = 0; i < Math.Min(count, window); i++)
+                Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync())?.Header.Error);
+        }
+    }
+
+    /// <summary>The bytes that a process has read from files, including those that came from the page cache.</summary>
+    private static long BytesRead(ProgramMember member) => long.Parse(
+        File.ReadLines($"/proc/{member.Process.Id}/io").First(static line => line.StartsWith("rchar:", StringComparison.Ordinal))[6..],
+        CultureInfo.InvariantCulture);
+
+    private static Task<ProgramEnsemble> StartAsync(int tickTime, int initLimit) => ProgramEnsemble.StartAsync(
+        new ProgramEnsembleOptions
+        {
+            Steady = false,
+            TickTime = tickTime,
+            Configuration = new Dictionary<string, string> { ["initLimit"] = $"{initLimit}", ["syncLimit"] = "5" },
+            SystemProperties = new Dictionary<string, string> { ["zookeeper.preAllocSize"] = "65536" },
+        },
+        Cancellation);
+}
