@@ -16,20 +16,17 @@ internal static class HistoryFiles
     /// Finds the last entry at or before a transaction, provided that the files have no gap after it. Within an epoch, the zxids reveal a
     /// gap. Between epochs they do not, so a change of epoch is accepted only from the trusted transaction onward.
     /// </summary>
-    /// <param name="log">Reads the files.</param>
-    /// <param name="files">The logs after the member's last transaction. List them before reading <paramref name="trusted"/>.</param>
+    /// <param name="cursor">The logs after the member's last transaction. List them before reading <paramref name="trusted"/>.</param>
     /// <param name="after">The lagging member's last transaction.</param>
     /// <param name="upTo">The transaction at which the in-memory history begins. It must be durable.</param>
     /// <param name="trusted">A transaction in this member's history after which the files have no gap.</param>
     /// <param name="maxBytes">The size above which a snapshot is cheaper than the entries.</param>
     /// <returns>The entry's zxid, or null if a snapshot is cheaper or required.</returns>
-    public static Zxid? Locate(
-        LogReader log, List<(Zxid First, string Path)> files, Zxid after, Zxid upTo, Zxid trusted, long maxBytes)
+    public static Zxid? Locate(LogCursor cursor, Zxid after, Zxid upTo, Zxid trusted, long maxBytes)
     {
         try
         {
-            using LogCursor cursor = log.OpenCursor(files, upTo);
-            return Locate(cursor, after, upTo, trusted, maxBytes);
+            return Scan(cursor, after, upTo, trusted, maxBytes);
         }
         catch (Exception error) when (error is CorruptLogException or DiskException)
         {
@@ -38,7 +35,7 @@ internal static class HistoryFiles
         }
     }
 
-    private static Zxid? Locate(LogCursor cursor, Zxid after, Zxid upTo, Zxid trusted, long maxBytes)
+    private static Zxid? Scan(LogCursor cursor, Zxid after, Zxid upTo, Zxid trusted, long maxBytes)
     {
         Zxid? floor = trusted <= after ? trusted : null;
         Zxid previous = trusted;

@@ -112,7 +112,8 @@ internal sealed partial class StorageEngine
         using LogPin pin = _pins.Add(after);
         LogReader reader = Reader;
         List<(Zxid First, string Path)> files = reader.FilesBehind(new Zxid(after.Value - 1));
-        return HistoryFiles.Locate(reader, files, after, upTo, Trusted, limit);
+        using LogCursor cursor = reader.OpenCursor(files, _log.Index, after, upTo);
+        return HistoryFiles.Locate(cursor, after, upTo, Trusted, limit);
     }
 
     /// <summary>Opens a range of the history that <c>LocateHistory</c> found. Any thread may call it.</summary>
@@ -123,7 +124,7 @@ internal sealed partial class StorageEngine
         LogPin pin = _pins.Add(after);
         LogReader reader = Reader;
         List<(Zxid First, string Path)> files = reader.FilesBehind(after);
-        return new HistoryReader(reader.OpenCursor(files, upTo), pin, upTo, Trusted);
+        return new HistoryReader(reader.OpenCursor(files, _log.Index, after, upTo), pin, upTo, Trusted);
     }
 
     private void ContinueBehind(Zxid last)

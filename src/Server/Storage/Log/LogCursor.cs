@@ -8,9 +8,12 @@ namespace Coordination.Server.Storage;
 /// </summary>
 /// <param name="disk">The disk.</param>
 /// <param name="files">The files, in order.</param>
+/// <param name="index">Known positions in the files.</param>
+/// <param name="from">The cursor may skip entries before the last one at or before this transaction.</param>
 /// <param name="upTo">The last transaction to return. It must be durable, or absent from the files.</param>
 /// <param name="maxEntryLength">The maximum length of an entry.</param>
-internal sealed class LogCursor(IDisk disk, IReadOnlyList<(Zxid First, string Path)> files, Zxid upTo, int maxEntryLength) : IDisposable
+internal sealed class LogCursor(
+    IDisk disk, IReadOnlyList<(Zxid First, string Path)> files, LogIndex index, Zxid from, Zxid upTo, int maxEntryLength) : IDisposable
 {
     private LogSegmentReader? _reader;
     private int _next;
@@ -33,7 +36,7 @@ internal sealed class LogCursor(IDisk disk, IReadOnlyList<(Zxid First, string Pa
             {
                 if (_next == files.Count || files[_next].First > upTo)
                     return false;
-                Open(files[_next++].Path);
+                Open(files[_next++]);
                 continue;
             }
 
@@ -46,29 +49,31 @@ internal sealed class LogCursor(IDisk disk, IReadOnlyList<(Zxid First, string Pa
                 if (_reader.Zxid <= Zxid)
                     continue;
                 Zxid = _reader.Zxid;
+                index.Add(files[_next - 1].First, Zxid, _reader.Offset, _reader.NextOffset);
                 return true;
             }
 
-            _reader.Dispose();
-            _reader = null;
+            CloseFile();
         }
 
         return false;
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => CloseFile();
+
+    private void CloseFile()
     {
         _reader?.Dispose();
         _reader = null;
     }
 
-    private void Open(string path)
+    private void Open((Zxid First, string Path) file)
     {
-        LogSegmentReader reader = new(disk.Open(path, DiskOpenMode.Read), maxEntryLength);
-        if (LogReader.HasHeader(reader.File, path))
-            _reader = reader;
-        else
-            reader.Dispose();
+        _reader = new LogSegmentReader(disk.Open(file.Path, DiskOpenMode.Read), maxEntryLength);
+        if (!LogReader.HasHeader(_reader.File, file.Path))
+            CloseFile();
+        else if (index.Find(file.First, from < upTo ? from : upTo) is { } known)
+            _reader.SkipTo(known.Zxid, known.Offset);
     }
 }

@@ -105,7 +105,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>Opens a cursor over the entries of the files. The log may grow while the cursor is open.</summary>
-    public LogCursor OpenCursor(List<(Zxid First, string Path)> files, Zxid upTo) => new(disk, files, upTo, maxEntryLength);
+    public LogCursor OpenCursor(List<(Zxid First, string Path)> files, LogIndex index, Zxid from, Zxid upTo) =>
+        new(disk, files, index, from, upTo, maxEntryLength);
 
     /// <summary>Reads a single file from its first record to its end, and passes each record to the handler.</summary>
     /// <exception cref="CorruptLogException">Damage that no interrupted write explains.</exception>

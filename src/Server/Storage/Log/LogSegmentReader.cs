@@ -101,6 +101,14 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
         return LogReadStatus.Record;
     }
 
+    /// <summary>Makes a record the next one to read, provided that the file has that transaction at that offset.</summary>
+    public void SkipTo(Zxid zxid, long offset)
+    {
+        long next = NextOffset;
+        NextOffset = offset;
+        NextOffset = Read() == LogReadStatus.Record && Zxid == zxid ? offset : next;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -115,14 +123,15 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
         if (Offset >= _bufferOffset && Offset + length <= _bufferOffset + _bufferLength)
             return true;
 
-        if (length > _buffer.Length)
-        {
+        // Keep the buffered start of the record, so that no byte is read twice.
+        int kept = Offset < _bufferOffset ? 0 : (int)Math.Max(0, _bufferOffset + _bufferLength - Offset);
+        byte[] target = length > _buffer.Length ? ArrayPool<byte>.Shared.Rent(length) : _buffer;
+        _buffer.AsSpan(_bufferLength - kept, kept).CopyTo(target);
+        if (target != _buffer)
             ArrayPool<byte>.Shared.Return(_buffer);
-            _buffer = ArrayPool<byte>.Shared.Rent(length);
-        }
 
-        _bufferOffset = Offset;
-        _bufferLength = file.Read(_buffer, Offset);
+        (_buffer, _bufferOffset, _bufferLength) = (target, Offset, kept);
+        _bufferLength += file.Read(_buffer.AsSpan(kept), Offset + kept);
         return _bufferLength >= length;
     }
 }

@@ -37,6 +37,7 @@ internal sealed class LogSegmentWriter : IDisposable
     {
         _disk = disk;
         _directory = directory;
+        First = first;
         _name = DataFileName.Log(first);
         _block = preAllocSizeKiB * 1024L;
         _file = disk.Open(Path.Combine(directory, DataFileName.Unfinished(_name)), DiskOpenMode.Create);
@@ -45,6 +46,9 @@ internal sealed class LogSegmentWriter : IDisposable
         FileHeader.WriteLog(header);
         Append(header);
     }
+
+    /// <summary>The file's first transaction.</summary>
+    public Zxid First { get; }
 
     /// <summary>The number of bytes written, including the header and excluding padding.</summary>
     public long Position { get; private set; }

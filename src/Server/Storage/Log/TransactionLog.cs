@@ -30,6 +30,9 @@ internal sealed class TransactionLog : IDisposable
     /// <summary>The last transaction appended.</summary>
     public Zxid Last { get; private set; }
 
+    /// <summary>Known positions of records, for readers on any thread.</summary>
+    public LogIndex Index { get; } = new();
+
     /// <summary>The number of records in the current file.</summary>
     public long RecordsSinceRoll { get; private set; }
 
@@ -112,6 +115,8 @@ internal sealed class TransactionLog : IDisposable
 
         if (_staging.Length < _staged + length)
             Array.Resize(ref _staging, Math.Max(_staging.Length * 2, _staged + length));
+        long offset = _segment.Position + _staged;
+        Index.Add(_segment.First, zxid, offset, offset + length);
         _staged += LogRecord.Write(_staging.AsSpan(_staged), entry);
         Last = zxid;
         RecordsSinceRoll++;

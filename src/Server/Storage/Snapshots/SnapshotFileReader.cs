@@ -47,9 +47,16 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
         _path = path;
         _maxLength = maxLength;
         _source = Decompress(disk.Open(path, DiskOpenMode.Read));
-        ReadOnlySpan<byte> header = Take(FileHeader.Length);
-        if (FileHeader.ReadMagic(header) != FileHeader.SnapshotMagic)
-            throw new CorruptSnapshotException(path, 0, "it does not begin with a snapshot header");
+        try
+        {
+            if (FileHeader.ReadMagic(Take(FileHeader.Length)) != FileHeader.SnapshotMagic)
+                throw new CorruptSnapshotException(path, 0, "it does not begin with a snapshot header");
+        }
+        catch
+        {
+            _source.Dispose();
+            throw;
+        }
     }
 
     /// <inheritdoc/>
