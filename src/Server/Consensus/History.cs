@@ -76,6 +76,9 @@ internal sealed class History
 
     public long Bytes => _entries.Bytes;
 
+    /// <summary>The total size of the proposals and commits for all entries that were ever appended.</summary>
+    public long AppendedPacketBytes { get; private set; }
+
     /// <summary>Whether a zxid can directly follow another: as the next counter of the epoch, or as the start of a later epoch.</summary>
     public static bool IsSuccessor(Zxid previous, Zxid next) => next == previous.Next || (next.Epoch > previous.Epoch && next.Counter <= 1);
 
@@ -86,6 +89,7 @@ internal sealed class History
         if (_entries.Append(zxid, entry, needed: _next) is { } dropped)
             Base = dropped;
         Last = zxid;
+        AppendedPacketBytes += entry.Length + (2 * QuorumPacket.MinimumSize);
     }
 
     public void Persist(Zxid zxid)

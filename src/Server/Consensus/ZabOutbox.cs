@@ -161,7 +161,8 @@ internal readonly record struct NetworkOrder(NetworkOrderKind Kind, long Sid, El
 /// <param name="Kind">The kind of event.</param>
 /// <param name="Sid">The server that it concerns, or -1.</param>
 /// <param name="Detail">The text for the operator.</param>
-internal readonly record struct PeerTrace(PeerTraceKind Kind, long Sid, string Detail);
+/// <param name="Reason">Why the link was closed, if the event is about that.</param>
+internal readonly record struct PeerTrace(PeerTraceKind Kind, long Sid, string Detail, LinkCloseReason Reason = LinkCloseReason.None);
 
 internal enum PeerTraceKind
 {

@@ -215,8 +215,9 @@ internal sealed partial class ZabPeer : IPeer
 
         link.Close = reason;
         Outbox.MarkDirty(link);
+        PeerTraceKind kind = reason == LinkCloseReason.Violation ? PeerTraceKind.Violation : PeerTraceKind.LinkClosed;
         if (detail is not null)
-            Note(reason == LinkCloseReason.Violation ? PeerTraceKind.Violation : PeerTraceKind.LinkClosed, link.Sid, detail);
+            Outbox.Trace.Add(new PeerTrace(kind, link.Sid, detail, reason));
     }
 
     /// <summary>Closes the link of a peer that has broken the protocol.</summary>

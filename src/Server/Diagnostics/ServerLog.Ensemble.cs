@@ -7,6 +7,9 @@ namespace Coordination.Server.Diagnostics;
 /// <content>Messages about the other servers of an ensemble: 7xx.</content>
 internal sealed partial class ServerLog
 {
+    /// <summary>Any host can connect as an observer, but each member of an ensemble should get its line.</summary>
+    private const int SlowLearnersPerInterval = 10;
+
     [LoggerMessage(700, LogLevel.Information, "{Kind} (server {Sid}): {Detail}")]
     private static partial void LogPeerTrace(ILogger logger, PeerTraceKind kind, long sid, string detail);
 
@@ -74,6 +77,15 @@ internal sealed partial class ServerLog
         + "is reachable, and look in its log for the reason")]
     private static partial void LogCannotFollow(ILogger logger, long sid, string reason);
 
+    [LoggerMessage(725, LogLevel.Warning,
+        "Server {Sid} is not catching up: it receives {Sent} bytes per second, and writes add {Written}. It cannot join until it is "
+        + "faster than the writers. Check its disk and its network link, or reduce the writes")]
+    private static partial void LogNotCatchingUp(ILogger logger, long sid, long sent, long written);
+
+    [LoggerMessage(726, LogLevel.Warning,
+        "Disconnected server {Sid}, which is too slow: {Reason}. If this repeats, check its log, its disk and its network link")]
+    private static partial void LogTooSlow(ILogger logger, long sid, string reason);
+
     /// <summary>Messages about foreign, damaged or diverged data.</summary>
     public IntegrityLog Integrity { get; } = new(logger);
 
@@ -125,12 +137,22 @@ internal sealed partial class ServerLog
 
     public void HistoryUnreadable(string reason) => LogHistoryUnreadable(logger, reason);
 
+    public void NotCatchingUp(long sid, long sent, long written)
+    {
+        if (_strangers.MaySay(nameof(NotCatchingUp), SlowLearnersPerInterval))
+            LogNotCatchingUp(logger, sid, sent, written);
+    }
+
     private bool TryTraceEvent(in PeerTrace fact)
     {
         switch (fact.Kind)
         {
             case PeerTraceKind.LeaderLost:
                 LogLeaderLost(logger, fact.Sid, fact.Detail);
+                return true;
+            case PeerTraceKind.LinkClosed when fact.Reason == LinkCloseReason.TooSlow:
+                if (_strangers.MaySay(nameof(LinkCloseReason.TooSlow), SlowLearnersPerInterval))
+                    LogTooSlow(logger, fact.Sid, fact.Detail);
                 return true;
             case PeerTraceKind.QuorumLost:
                 LogQuorumLost(logger, fact.Detail);

@@ -89,7 +89,10 @@ internal sealed class LearnerMaster(ZabPeer peer)
         Send(learner, ref writer);
         if (learner.SentTo < History.Base)
         {
-            Transfer(learner, TransferKind.SendHistory, learner.SentTo, History.Base);
+            // The first transfer covers the range that was located. If writes have moved the base since, a transfer up to the new base
+            // would end behind it again. One up to the newest entry in the files leaves all of the memory for the writes in between.
+            Zxid upTo = learner.Stage == LearnerStage.Transferring ? History.Delivered : History.Base;
+            Transfer(learner, TransferKind.SendHistory, learner.SentTo, upTo);
             return;
         }
 

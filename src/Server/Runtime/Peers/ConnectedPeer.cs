@@ -48,6 +48,9 @@ internal sealed class ConnectedPeer
     /// <summary>The bytes of the transfer that were passed to the connection.</summary>
     public long TransferBytes { get; set; }
 
+    /// <summary>Whether the transfers of this connection keep up with the writers.</summary>
+    public CatchUpPace Pace { get; } = new();
+
     /// <summary>Whether reading is paused because the snapshot loader is behind.</summary>
     public bool IsStalled { get; set; }
 

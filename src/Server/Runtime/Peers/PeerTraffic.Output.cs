@@ -108,11 +108,23 @@ internal sealed partial class PeerTraffic
         NextDueAt = _peers.Count > 0 ? _now + CheckInterval : long.MaxValue;
         foreach (ConnectedPeer peer in _peers.ToArray())
         {
+            CheckPace(peer);
             if (peer.FindTimeout(_now, parts.Peer.Options.InitMilliseconds) is { } reason)
                 Disconnect(peer, reason);
             else
                 Continue(peer);
         }
+    }
+
+    /// <summary>A learner that is slower than the writers stays connected, because it can still join when they slow down.</summary>
+    private void CheckPace(ConnectedPeer peer)
+    {
+        if (peer.Transfer is null or SnapshotTransfer { HasImage: false })
+            return;
+
+        long written = parts.Peer.History.AppendedPacketBytes;
+        if (peer.Pace.Check(_now, parts.Peer.Options.SyncMilliseconds, peer.Connection.SentBytes, written) is { } rates)
+            parts.Log.NotCatchingUp(peer.Link.Sid, rates.Sent, rates.Written);
     }
 
     /// <summary>Disconnects the members that a simulated partition blocks.</summary>
