@@ -1,5 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus.Integrity;
+using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Consensus.Roles;
 
 namespace Coordination.Server.Consensus;
@@ -158,11 +159,16 @@ internal sealed partial class ZabPeer
         AdvanceElection();
     }
 
-    /// <summary>Reports progress of an incoming snapshot, which shows that the leader is alive.</summary>
-    public void SnapshotArriving(PeerLink link)
+    /// <summary>
+    /// Reports bytes that may be only part of a packet or a snapshot. They show that the peer is alive, but may have been sent long ago, so
+    /// they only restart the timers for silence. A learner that does not serve yet sends only small packets, and must complete them.
+    /// </summary>
+    public void BytesArrived(PeerLink link)
     {
-        if (!link.IsOver)
-            _role.SnapshotArriving(link);
+        if (link.Learner is { Stage: LearnerStage.Active } learner)
+            learner.HeardAt = Now;
+        else if (!link.IsOver)
+            _role.BytesArrived(link);
     }
 
     /// <summary>Reports that an incoming snapshot is complete, and which ensemble it belongs to.</summary>

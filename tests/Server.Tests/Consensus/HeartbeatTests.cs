@@ -143,6 +143,57 @@ public sealed class HeartbeatTests
         Assert.Equal(0, world[1].SyncsConfirmed);
     }
 
+    [Fact]
+    public void Arriving_bytes_keep_the_leader_alive_until_they_stop()
+    {
+        CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
+        script.Vote(from: 1, leader: 3);
+        script.Advance(200);
+        script.Turn(static core => core.Receive(3, Notification(PeerState.Leading) with { Leader = 3 }));
+        ScriptLink leader = script.Reaches();
+        leader.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1", "Ping 0x100000000");
+        leader.Says();
+        script.Network.Clear();
+
+        for (int i = 0; i < 50; i++)
+        {
+            script.Advance(100);
+            script.Turn(core => core.BytesArrived(leader.Link));
+        }
+
+        // A ping reply would confirm a sync, so the follower shows that it is alive on the election port.
+        Assert.Empty(leader.Says());
+        Assert.Equal(10, script.Network.Count(static order => order is { Kind: NetworkOrderKind.Notify, Sid: 3 }));
+        script.Advance(1499);
+        Assert.Equal(PeerState.Following, script.Core.Status.State);
+        script.Advance(1);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+    }
+
+    [Fact]
+    public void Arriving_bytes_keep_a_follower_alive_but_confirm_no_sync_and_commit_nothing()
+    {
+        CoreScript script = new(sid: 2, options: FaultyWorld.Defaults);
+        script.Vote(from: 1, leader: 2);
+        ScriptLink follower = script.Comes(isOwn: true, sid: 1, accepted: 0);
+        follower.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000");
+        script.Turn(static core => core.Receive(1, Notification(PeerState.Following) with { Leader = 2 }));
+        script.Turn(static core => core.ConfirmSync(null));
+        Zxid proposed = script.Propose();
+
+        for (int i = 0; i < 50; i++)
+        {
+            script.Advance(100);
+            script.Turn(core => core.BytesArrived(follower.Link));
+        }
+
+        Assert.True(script.Core.MayPropose);
+        Assert.DoesNotContain("sync confirmed", script.Told);
+        Assert.True(script.Core.LastCommitted < proposed);
+        script.Advance(2500);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+    }
+
     private static ElectionNotification Notification(PeerState state) =>
         new(state, 1, default, 1, 1, ElectionNotification.CurrentVersion, "") { HeartbeatTimeout = 1500 };
 }

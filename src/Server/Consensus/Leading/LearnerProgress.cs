@@ -45,7 +45,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
 
     public LearnerStage Stage { get; set; }
 
-    /// <summary>When the learner's last packet arrived.</summary>
+    /// <summary>When the learner's last packet arrived, or for an active learner, its last bytes.</summary>
     public long HeardAt { get; set; } = now;
 
     /// <summary>When UPTODATE was sent. Silence before that does not count, because the learner was waiting for a quorum.</summary>

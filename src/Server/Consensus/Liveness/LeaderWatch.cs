@@ -13,6 +13,7 @@ internal sealed class LeaderWatch(long leader, int timeout)
     private const int Checks = Heartbeats.PerTimeout / 2;
 
     private int _checksLeft;
+    private long? _answeredAt;
 
     /// <summary>The heartbeat timeout, in milliseconds.</summary>
     public int Timeout => timeout;
@@ -25,6 +26,20 @@ internal sealed class LeaderWatch(long leader, int timeout)
     {
         if (timeout > 0)
             (NextTickAt, _checksLeft) = (now + timeout - (Checks * Heartbeats.IntervalOf(timeout)), Checks);
+    }
+
+    /// <summary>Records that this server has answered a ping.</summary>
+    public void Answer(long now) => _answeredAt = now;
+
+    /// <summary>Whether the leader has had no answer for two heartbeats. If so, the caller must send one in another way.</summary>
+    public bool TakeOverdueAnswer(long now)
+    {
+        _answeredAt ??= now;
+        if (timeout == 0 || now - _answeredAt < 2 * Heartbeats.IntervalOf(timeout))
+            return false;
+
+        Answer(now);
+        return true;
     }
 
     /// <summary>Handles a notification from the leader.</summary>

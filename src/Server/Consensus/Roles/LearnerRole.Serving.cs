@@ -60,6 +60,21 @@ internal abstract partial class LearnerRole
         Send(ref writer);
     }
 
+    /// <summary>
+    /// The leader's pings can wait behind a large proposal. A follower then shows that it is alive with an election notification, because
+    /// the leader would take a ping reply for the answer to one of those pings, and confirm a <c>sync</c> with it.
+    /// </summary>
+    public override void BytesArrived(PeerLink link)
+    {
+        if (link != Link)
+            return;
+
+        _watch.Restart(Peer.Now);
+        RestartDeadline();
+        if (State == PeerState.Following && _watch.TakeOverdueAnswer(Peer.Now))
+            Peer.Election.Announce(_leader);
+    }
+
     /// <summary>Handles the packets that both followers and observers receive.</summary>
     protected void ReceiveCommon(in QuorumPacketView packet)
     {
@@ -156,5 +171,6 @@ internal abstract partial class LearnerRole
         var writer = new JuteWriter(Link!.Output);
         QuorumPacketWriter.WritePingReply(ref writer, zxid, Peer.Events.TakeTouches());
         Send(ref writer);
+        _watch.Answer(Peer.Now);
     }
 }

@@ -6,12 +6,6 @@ namespace Coordination.Server.Consensus.Roles;
 /// <content>The learner's side of the synchronization phase.</content>
 internal abstract partial class LearnerRole
 {
-    public override void SnapshotArriving(PeerLink link)
-    {
-        if (link == Link && _receiver.IsSnapshot)
-            RestartDeadline();
-    }
-
     public override void SnapshotLoaded(PeerLink link, in IdentityView identity)
     {
         if (link != Link || !_receiver.IsSnapshot || Refuses(_check.CheckTree(identity)))

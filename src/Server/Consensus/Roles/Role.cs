@@ -59,7 +59,7 @@ internal abstract class Role(ZabPeer peer)
     {
     }
 
-    public virtual void SnapshotArriving(PeerLink link)
+    public virtual void BytesArrived(PeerLink link)
     {
     }
 

@@ -134,6 +134,8 @@ internal sealed partial class PeerTraffic(PeerIODependencies parts)
     {
         for (int reads = 0; ; reads++)
         {
+            if (!peer.Connection.Received.IsEmpty)
+                parts.Peer.BytesArrived(peer.Link);
             try
             {
                 if (!TakeAll(peer) || MustPause(peer))
@@ -204,7 +206,6 @@ internal sealed partial class PeerTraffic(PeerIODependencies parts)
                 peer.IsStalled = count == 0;
                 if (peer.IsStalled)
                     return false;
-                parts.Peer.SnapshotArriving(peer.Link);
                 continue;
             }
 
