@@ -9,7 +9,7 @@ namespace Coordination.Bench.Ensembles;
 
 /// <summary>
 /// `catchup`: a follower that lags by a million transactions, or by a million znodes, comes back while the leader serves writes; the exit code says
-/// whether our leader's clients notice little enough of it.
+/// whether our leader's clients notice little enough of it. It also runs <see cref="CatchUpUnderLoad"/>.
 /// </summary>
 internal static class CatchUpCommand
 {
@@ -46,20 +46,29 @@ internal static class CatchUpCommand
             DefaultValueFactory = _ => 5,
         };
         var onlyOurs = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
+        var onlyUnderLoad = new Option<bool>("--only-under-load") { Description = "Measure only restarts with different value sizes." };
+        var jit = new Option<bool>("--jit") { Description = "Measure the server as built, without publishing it with Native AOT." };
         var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
         var command = new Command("catchup", "Measure how fast a lagging follower catches up, and the effect on write latency.")
         {
-            runs, znodes, transactions, seconds, onlyOurs, markdown,
+            runs, znodes, transactions, seconds, onlyOurs, onlyUnderLoad, jit, markdown,
         };
         command.SetAction(arguments =>
         {
-            KnownServers.UsePublished();
+            if (!arguments.GetValue(jit))
+                KnownServers.UsePublished();
+            bool withApache = KnownServers.ApacheIsInstalled && !arguments.GetValue(onlyOurs);
+            string? commandLine = arguments.GetValue(markdown) ? string.Join(' ', typed) : null;
+            int slower = CatchUpUnderLoad.Run(arguments.GetValue(runs), withApache, commandLine);
+            if (arguments.GetValue(onlyUnderLoad))
+                return slower == 0 ? 0 : NotMet;
+
             (int tree, int missed) = (arguments.GetValue(znodes), arguments.GetValue(transactions));
             var table = new Table(
                 "Follower catch-up", "Transfer", "Server", "Time to serve (s)", "Baseline write p99 (µs)", "Write p99 during catch-up (µs)",
                 "Slowdown", Table.TargetColumn, Table.MetColumn, "Slowest write (ms)");
             List<Func<string[], EnsembleProcesses>> launches = [KnownServers.OurEnsemble];
-            if (KnownServers.ApacheIsInstalled && !arguments.GetValue(onlyOurs))
+            if (withApache)
                 launches.Add(KnownServers.ApacheEnsemble);
             int above = 0;
             foreach (Func<string[], EnsembleProcesses> launch in launches)
@@ -70,13 +79,13 @@ internal static class CatchUpCommand
 
             table.Show();
             Console.WriteLine(BarTable.Outcome(above, Works.Length));
-            if (arguments.GetValue(markdown))
+            if (commandLine is not null)
             {
-                string text = Explain(table, tree, missed, arguments.GetValue(runs), string.Join(' ', typed));
+                string text = Explain(table, tree, missed, arguments.GetValue(runs), commandLine);
                 BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "catchup", text);
             }
 
-            return above == 0 ? 0 : NotMet;
+            return above + slower == 0 ? 0 : NotMet;
         });
         return command;
     }

@@ -10,6 +10,7 @@ namespace Coordination.Bench.Footprint;
 internal sealed class BulkSession : IDisposable
 {
     private const int Batch = 500;
+    private const int BatchBytes = 4 << 20;
     private const int LongestTimeout = 40_000;
 
     private readonly Socket _socket;
@@ -27,6 +28,8 @@ internal sealed class BulkSession : IDisposable
     }
 
     public void Create(string path, byte[] data) => Add(OpCode.Create, new CreateRequest(path, data, [.. Acl.Open], CreateMode.Persistent));
+
+    public void Set(string path, byte[] data) => Add(OpCode.SetData, new SetDataRequest(path, data, -1));
 
     public void Watch(string path) => Add(OpCode.Exists, new ExistsRequest(path, Watch: true));
 
@@ -61,7 +64,7 @@ internal sealed class BulkSession : IDisposable
         writer.Write(record);
         writer.Flush();
         _batch.EndFrame(mark);
-        if (++_waiting == Batch)
+        if (++_waiting == Batch || _batch.Length >= BatchBytes)
             Finish();
     }
 

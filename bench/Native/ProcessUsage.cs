@@ -32,6 +32,11 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
         return time[0] + (time[1] / 1e9);
     }
 
+    /// <summary>The bytes that a process has read with file calls, including those that came from the page cache.</summary>
+    public static long BytesReadBy(int processId) => long.Parse(
+        File.ReadLines($"/proc/{processId}/io").First(static line => line.StartsWith("rchar:", StringComparison.Ordinal))[6..],
+        CultureInfo.InvariantCulture);
+
     private static long Switches(int processId)
     {
         long sum = 0;

@@ -1,0 +1,128 @@
+using System.Diagnostics;
+using Coordination.Bench.Footprint;
+using Coordination.Bench.Load;
+using Coordination.Bench.Native;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+
+namespace Coordination.Bench.Ensembles;
+
+/// <summary>
+/// With the default settings, a follower misses more than the leader keeps in memory, and restarts while a client writes at a fixed rate.
+/// The target for each value size is to serve no later than an Apache follower does.
+/// </summary>
+internal static class CatchUpUnderLoad
+{
+    private const string Key = "/value";
+    private const int Znodes = 200_000;
+    private const int EarlierBytes = 140_000_000;
+    private const int MaxEarlierWrites = 14_000;
+    private const int MissedBytes = 11_000_000;
+
+    private static readonly (int ValueSize, int PerSecond)[] Loads =
+        [(100, 500), (1000, 500), (10_000, 60), (100_000, 30), (1_000_000, 10)];
+
+    /// <param name="runs">The number of restarts for each value size.</param>
+    /// <param name="withApache">Whether to measure Apache ZooKeeper too. Without it, there is no target.</param>
+    /// <param name="commandLine">The command line to record in docs/benchmarks.md, or null to leave that page alone.</param>
+    /// <returns>The number of targets that were missed.</returns>
+    public static int Run(int runs, bool withApache, string? commandLine)
+    {
+        Outcome[] ours = Measure(KnownServers.OurEnsemble(), runs);
+        Outcome[]? apache = withApache ? Measure(KnownServers.ApacheEnsemble(), runs) : null;
+        var table = new Table(
+            "Follower restart under load", "Value (B)", "Writes/s", "Server", "Time to serve (s)", "Read by the leader (MB)",
+            "Slowest write (ms)", Table.TargetColumn, Table.MetColumn);
+        int missed = 0;
+        for (int i = 0; i < Loads.Length; i++)
+        {
+            if (apache is null)
+            {
+                AddRow(table, i, KnownServers.OurName, ours[i]);
+                continue;
+            }
+
+            bool isMet = ours[i].Seconds.Median <= apache[i].Seconds.Median;
+            missed += isMet ? 0 : 1;
+            AddRow(table, i, KnownServers.OurName, ours[i], "≤ Apache", isMet ? "yes" : "NO");
+            AddRow(table, i, KnownServers.ApacheName, apache[i]);
+        }
+
+        table.Show();
+        if (withApache)
+            Console.WriteLine(BarTable.Outcome(missed, Loads.Length));
+        if (commandLine is not null)
+        {
+            BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "catchup-under-load", BenchmarkPage.Section(
+                commandLine,
+                $"Server build: {KnownServers.Build}. Runs: {runs}. The slowest write is a maximum; other values are medians.",
+                table));
+        }
+
+        return missed;
+    }
+
+    private static void AddRow(Table table, int load, string server, Outcome outcome, string target = "", string met = "") => table.Add(
+        Table.Number(Loads[load].ValueSize), Table.Number(Loads[load].PerSecond), server, Table.Number(outcome.Seconds.Median),
+        Table.Number(outcome.MegabytesRead.Median), Table.Number(outcome.WriteMilliseconds.Maximum), target, met);
+
+    private static Outcome[] Measure(EnsembleProcesses launched, int runs)
+    {
+        using EnsembleProcesses ensemble = launched;
+        ServerProcess leader = ensemble.AwaitAll().Leader();
+        Filling.OneParent(leader.EndPoint, Znodes);
+        using (ControlConnection control = ControlConnection.Open(leader.EndPoint))
+            control.Put(Key, []);
+        return [.. Loads.Select(load =>
+        {
+            Outcome outcome = new(new Trials(), new Trials(), new Trials());
+            for (int run = 0; run < runs; run++)
+                Restart(ensemble, new byte[load.ValueSize], load.PerSecond, outcome);
+            Console.Error.WriteLine($"{ensemble.Name}, {load.ValueSize} B: serving after {Table.Number(outcome.Seconds.Median)} s");
+            return outcome;
+        })];
+    }
+
+    private static void Restart(EnsembleProcesses ensemble, byte[] value, int perSecond, Outcome outcome)
+    {
+        ServerProcess leader = ensemble.Leader();
+        ServerProcess follower = ensemble.Servers.First(server => server != leader);
+        Write(leader, value, Math.Min(MaxEarlierWrites, EarlierBytes / value.Length));
+        ensemble.Target.Settle();
+        follower.Stop();
+        Write(leader, value, MissedBytes / value.Length);
+
+        using var session = new BulkSession(leader.EndPoint);
+        long readBefore = ProcessUsage.BytesReadBy(leader.Id);
+        long startedAt = Stopwatch.GetTimestamp();
+        follower.Relaunch();
+        Task<TimeSpan> serving = Task.Run(() =>
+        {
+            follower.AwaitSession();
+            return Stopwatch.GetElapsedTime(startedAt);
+        });
+        for (long count = 1; !serving.IsCompleted; count++)
+        {
+            long sentAt = Stopwatch.GetTimestamp();
+            session.Set(Key, value);
+            session.Finish();
+            outcome.WriteMilliseconds.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
+            if (TimeSpan.FromSeconds((double)count / perSecond) - Stopwatch.GetElapsedTime(startedAt) is { Ticks: > 0 } early)
+                Thread.Sleep(early);
+        }
+
+        outcome.Seconds.Add(serving.GetAwaiter().GetResult().TotalSeconds);
+        outcome.MegabytesRead.Add((ProcessUsage.BytesReadBy(leader.Id) - readBefore) / 1e6);
+        ensemble.AwaitFollower(follower);
+    }
+
+    private static void Write(ServerProcess leader, byte[] value, int count)
+    {
+        using var session = new BulkSession(leader.EndPoint);
+        for (int i = 0; i < count; i++)
+            session.Set(Key, value);
+        session.Finish();
+    }
+
+    private sealed record Outcome(Trials Seconds, Trials MegabytesRead, Trials WriteMilliseconds);
+}
