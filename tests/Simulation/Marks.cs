@@ -37,7 +37,7 @@ internal static class Marks
     [
         "HandOverFailed", "empty-entry-first", "log-cut-failed", "refused-BadArguments", "session-closed-twice", "session-upgraded-twice",
         "snapshot-stopped-coming",
-        "DigestsDisagree", "Diverged", "LeaderRefused", "LearnerRefused", "QuarantineFull", "VoteRefused",
+        "DigestsDisagree", "Diverged", "HistoryElsewhere", "LeaderRefused", "LearnerRefused", "QuarantineFull", "VoteRefused",
         "history-unreadable", "stopped-by-damage",
     ];
 }

@@ -156,6 +156,46 @@ public sealed class IntegrityScriptTests
         Assert.Equal(first == 6, script.Notes.Exists(static note => note.Kind == PeerTraceKind.DigestsDisagree));
     }
 
+    [Fact]
+    public void A_copy_of_the_leaders_tree_does_not_outvote_another_tree()
+    {
+        (CoreScript script, ScriptLink[] links) = Leader(followers: 2, digest: 7);
+        links[0].Hears($"{IntegrityPackets.Digest} 0x0 {8:X16}");
+        links[1].Hears($"{IntegrityPackets.Digest} 0x0 {7:X16}01");
+        Assert.DoesNotContain($"{IntegrityPackets.Diverged} 0x0", links[0].Says(), StringComparer.Ordinal);
+        Assert.Contains(script.Notes, static note => note.Kind == PeerTraceKind.DigestsDisagree);
+    }
+
+    /// <summary>The notification is that of a damaged voter, a leader that has lost its followers, an observer, or an empty voter.</summary>
+    [Theory]
+    [InlineData(1, PeerState.Looking, -1, 4, false)]
+    [InlineData(1, PeerState.Leading, 0, 1, false)]
+    [InlineData(4, PeerState.Looking, ElectionNotification.NoVote, ElectionNotification.NoVote, false)]
+    [InlineData(1, PeerState.Looking, -1, 0, true)]
+    public void Empty_members_found_no_ensemble_beside_a_member_with_history(long sid, PeerState state, long zxid, long epoch, bool leads)
+    {
+        CoreScript script = new(sid: 3, voters: 3, observers: 1, options: Extended);
+        script.Vote(from: 2, leader: 3);
+        script.Turn(core => core.Receive(sid, new ElectionNotification(state, sid, new Zxid(zxid), 7, epoch, 2, "")
+        {
+            Extension = sid == 4 ? new IdentityView(true, Ours, Z(1, 1), Z(1, 9), IsCommitted: true).Format() : null,
+        }));
+        script.Turn(core => core.SetReachable(sid, isReachable: false));
+        script.Advance(1000);
+        Assert.Equal(leads, script.Told.Contains("Leading begins", StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Empty_members_wait_one_election_timeout_for_a_silent_voter()
+    {
+        CoreScript script = new(sid: 3, voters: 3, options: static options => Extended(options) with { ElectionTimeout = 2000 });
+        script.Vote(from: 2, leader: 3);
+        script.Advance(1999);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+        script.Advance(1);
+        Assert.Equal(PeerState.Leading, script.Core.Status.State);
+    }
+
     private static ZabOptions Extended(ZabOptions options) => options with { ProtocolVersion = LearnerInfo.ExtendedVersion };
 
     /// <summary>Server 1 of three, just started.</summary>

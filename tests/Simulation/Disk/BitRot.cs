@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Coordination.Server.Storage;
 using Coordination.Simulation.Ensemble;
 
@@ -7,6 +8,9 @@ namespace Coordination.Simulation.Disk;
 internal static class BitRot
 {
     private const int TailBytes = 150;
+
+    // The last byte of the time in a transaction's header, after the session, the request number and the zxid.
+    private const int TimeByte = 8 + 4 + 8 + 7;
 
     /// <summary>Flips a bit in any snapshot or log, mostly in the newest log, and often in its last records.</summary>
     public static void FlipAny(SimulatedServer server, Chance chance)
@@ -25,6 +29,18 @@ internal static class BitRot
     /// <summary>Flips a bit in the first transaction of the newest log.</summary>
     public static void FlipFirstRecord(SimulatedServer server) =>
         Flip(server, Files(server, SimulatedServer.LogFiles)[^1], FileHeader.Length + LogRecord.PrefixLength, bit: 0);
+
+    /// <summary>Changes the time of the first transaction and recomputes its checksum, so that only the tree's digest shows it.</summary>
+    public static void ChangeFirstRecord(SimulatedServer server)
+    {
+        string path = Files(server, SimulatedServer.LogFiles)[0];
+        Flip(server, path, FileHeader.Length + LogRecord.PrefixLength + TimeByte, bit: 0);
+        byte[] content = server.Disk.Get(path);
+        Span<byte> record = content.AsSpan(FileHeader.Length);
+        BinaryPrimitives.WriteInt64BigEndian(
+            record, Adler32.Compute(record.Slice(LogRecord.PrefixLength, LogRecord.ReadPrefix(record).Length)));
+        server.Disk.Put(path, content);
+    }
 
     private static void Flip(SimulatedServer server, string path, int offset, int bit)
     {

@@ -59,6 +59,9 @@ internal sealed partial class SimulatedServer
     /// <summary>While it is down, it gets an empty disk.</summary>
     public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = true });
 
+    /// <summary>While it is down, it gets an empty disk and may vote with it, as with <c>initialize</c> or <c>db.autocreate=yes</c>.</summary>
+    public void Initialize() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition());
+
     /// <summary>While it is down, its disk becomes what it was.</summary>
     public void SetBack(DiskCopy copy) => Exchange("disk-set-back", copy, new DiskCondition());
 
@@ -78,7 +81,7 @@ internal sealed partial class SimulatedServer
         Condition.Quarantined.Clear();
     }
 
-    /// <summary>While it is down, the operator accepts the loss of its damaged data.</summary>
+    /// <summary>While it is down, the operator accepts the loss of its data.</summary>
     public void AcceptDataLoss() => Disk.Put($"{Data}/{Salvage.PermissionName}", []);
 
     private void Exchange(string probe, DiskCopy copy, DiskCondition condition)
@@ -87,6 +90,14 @@ internal sealed partial class SimulatedServer
         (Disk, Shadow, Condition) = (copy.Disk, copy.Shadow, condition);
         _world.Trace.Add(_world.Now, Sid, "has another disk", Shadow.DurableCount);
         _world.Rules.DiskExchanged(this);
+    }
+
+    private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
+    {
+        // A history that was given up no longer makes the member a stranger. Its files must still reach the quarantine folder.
+        if (hasAcceptedLoss && Condition.IsStranger)
+            (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsDoubted = true });
+        _world.Rules.StartedWithoutFiles(this, reason);
     }
 
     private void RegainVote()

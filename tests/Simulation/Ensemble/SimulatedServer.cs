@@ -138,7 +138,7 @@ internal sealed partial class SimulatedServer : IMemberState
             _world.Probes.Hit("torn-tail-cut");
         RecoveredMember member = store.Recover(_world.Plan.HistoryBytes);
         if (store.Engine.Unusable is { } reason)
-            _world.Rules.StartedWithoutFiles(this, reason);
+            StartWithoutFiles(reason, hasAcceptedLoss: store.AcceptedLoss is not null);
         else
             _world.Rules.Recovered(this, ReadBack(store), member.State, hasAcceptedLoss: store.AcceptedLoss is not null);
         Store = store;

@@ -47,7 +47,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
             throw new ViolationException("D1", $"server {server.Sid} has started with another history than it wrote: {wrong}");
         if (state.LastZxid != server.Shadow.Last)
             throw new ViolationException("D2", $"server {server.Sid} has a tree of {state.LastZxid} and a log up to {server.Shadow.Last}");
-        if (state.DigestMismatches > 0)
+        if (state.DigestMismatches > 0 && !world.Plan.Besides.Diverges)
             throw new ViolationException("Z11", $"server {server.Sid} has started with a tree whose digest is not that of its log");
 
         CheckRemoved(server, [.. before.Where(entry => entry.Zxid > server.Shadow.Last)]);

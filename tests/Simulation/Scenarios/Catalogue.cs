@@ -40,6 +40,7 @@ internal static class Catalogue
         IntegrityScenarios.FullQuarantine,
         IntegrityScenarios.TwoDamaged,
         IntegrityScenarios.Diverged,
+        .. ProcedureScenarios.All,
         MemoryScenarios.FullTree,
         MemoryScenarios.PausedFollowers,
         ServiceScenarios.DeposedLeader,

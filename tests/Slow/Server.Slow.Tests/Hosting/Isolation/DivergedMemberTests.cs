@@ -35,7 +35,7 @@ public sealed class DivergedMemberTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_diverged_leader_repairs_itself_only_when_a_quorum_agrees_on_another_digest(bool inSnapshot)
+    public async Task A_diverged_member_with_the_longest_log_waits_for_a_quorum_without_it(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (ProgramMember absent, ProgramMember diverged, ProgramMember lagging) = await run.ServeAllAsync();
@@ -48,11 +48,12 @@ public sealed class DivergedMemberTests
         divergedFiles.ChangeValue("/a100", inSnapshot);
         (Dictionary<string, byte[]> wrong, Dictionary<string, byte[]> right) = (divergedFiles.History(), laggingFiles.History());
 
-        // The diverged member has the longer log and leads. With one digest against another, no member can tell which is right.
+        // The diverged member must not lead, and must not help the lagging one to a quorum either.
         diverged.Start();
         lagging.Start();
-        await run.ErrorAsync(NoDigestQuorum, diverged);
-        Assert.False(lagging.Process.HasExited || divergedFiles.NeedsResync || laggingFiles.NeedsResync, run.Ensemble.ToString());
+        await run.ErrorAsync(Damaged, diverged);
+        await run.StayOutAsync(diverged, lagging);
+        Assert.False(laggingFiles.NeedsResync, run.Ensemble.ToString());
         MemberFiles.AssertInPlace(wrong);
         MemberFiles.AssertInPlace(right);
 

@@ -9,6 +9,7 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 /// <summary>Three server processes, of which a test spoils one or two, and the writes that they have acknowledged.</summary>
 internal sealed class IsolationRun : IAsyncDisposable
 {
+    public const int LossAccepted = 711;
     public const int OtherEnsemble = 740;
     public const int CommittedDataMissing = 741;
     public const int MemberHasMoreData = 742;
@@ -16,6 +17,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     public const int Repaired = 744;
     public const int QuarantineFull = 745;
     public const int NoDigestQuorum = 746;
+    public const int HistoryElsewhere = 747;
 
     /// <summary>Long enough for several elections, so that a member that would serve has the chance to.</summary>
     private static readonly TimeSpan Observation = TimeSpan.FromSeconds(1);

@@ -1,0 +1,65 @@
+using Coordination.Simulation.Ensemble;
+
+namespace Coordination.Simulation.Scenarios;
+
+/// <summary>The steps of the procedures in docs/repair.md, for an ensemble of three.</summary>
+internal sealed class Operator(Stage stage)
+{
+    /// <summary>The number of start orders. Consecutive seeds cover them all.</summary>
+    public const int Orders = 6;
+
+    private static readonly long[][] StartOrders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
+
+    private readonly Chance _chance = new(stage.World.Plan.Seed ^ 0x0BE7);
+
+    /// <summary>Stops all members at a moment when each serving one has the whole history, so that any of them can be the one to keep.</summary>
+    public void StopAll()
+    {
+        SimulatedServer[] serving = [.. stage.World.Servers.Where(static server => server.IsServing)];
+        stage.Until("no write is in flight", () => Array.TrueForAll(
+            serving, server => !server.IsDiskBusy && Array.TrueForAll(serving, other => other.Shadow.Last == server.Shadow.Durable)));
+        foreach (SimulatedServer server in stage.World.Servers.Where(static server => server.IsUp))
+            stage.Kill(server.Sid);
+    }
+
+    /// <summary>Stops all members, and creates <c>accept-data-loss</c> on one.</summary>
+    public void AcceptDataLoss(long sid)
+    {
+        StopAll();
+        stage.Server(sid).AcceptDataLoss();
+    }
+
+    /// <summary>Stops all members, moves the data of the others away, and creates <c>initialize</c> on one of those.</summary>
+    public void KeepHistoryOf(long sid)
+    {
+        StopAll();
+        SimulatedServer[] others = [.. stage.World.Servers.Where(server => server.Sid != sid)];
+        int initialized = _chance.Below(others.Length);
+        others[initialized].Initialize();
+        others[1 - initialized].LoseDisk();
+    }
+
+    /// <summary>Starts the members in the seed's order, with pauses and restarts in between, and requires that all of them serve.</summary>
+    public void StartAll()
+    {
+        foreach (long sid in StartOrders[(stage.World.Plan.Seed + Orders - 1) % Orders])
+        {
+            stage.Start(sid);
+            stage.Pass(_chance.Of(1, 3, 12));
+            if (_chance.Happens(500))
+                Restart(_chance.Of<SimulatedServer>([.. stage.World.Servers.Where(static server => server.IsUp)]).Sid);
+        }
+
+        stage.RequireAllToServe();
+    }
+
+    /// <summary>Restarts a member's process or its machine.</summary>
+    public void Restart(long sid)
+    {
+        if (_chance.Happens(500))
+            stage.Kill(sid);
+        else
+            stage.LosePower(sid);
+        stage.Start(sid);
+    }
+}

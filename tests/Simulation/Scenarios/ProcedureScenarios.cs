@@ -1,0 +1,204 @@
+using Coordination.Server.Tree;
+using Coordination.Simulation.Clients;
+using Coordination.Simulation.Disk;
+using Coordination.Simulation.Ensemble;
+
+namespace Coordination.Simulation.Scenarios;
+
+/// <summary>The procedures of docs/repair.md. The seed chooses the order in which the members start, and which of them restart.</summary>
+internal static class ProcedureScenarios
+{
+    /// <summary>Fails if the rejected history leads, or is mixed with the leader's.</summary>
+    public static readonly Scenario KeepLeadersHistory = new("An operator keeps the leader's history", static stage =>
+    {
+        Operator user = new(stage);
+        StartOnFork(stage);
+        user.AcceptDataLoss(1);
+        user.StartAll();
+        if (stage.Server(1).Condition.IsStranger)
+            throw new ViolationException("I2", $"{stage.Server(1)} has not given up its history");
+    })
+    {
+        Marks = ["LeaderRefused", "member-repaired"],
+    };
+
+    /// <summary>Fails if the emptied members found an ensemble without the one that has the data.</summary>
+    public static readonly Scenario KeepOneHistory = new("An operator keeps the history of one member", static stage =>
+    {
+        Operator user = new(stage);
+        stage.Begin();
+        stage.Commit(20);
+        user.KeepHistoryOf(1);
+        user.StartAll();
+    })
+    {
+        Marks = ["vote-regained"],
+    };
+
+    /// <summary>Fails if a salvaged prefix replaces the complete history.</summary>
+    public static readonly Scenario TooManyDamaged = new("An operator accepts the loss on one of two damaged members", static stage =>
+    {
+        Operator user = new(stage);
+        stage.Begin();
+        stage.Commit(20);
+        user.StopAll();
+        foreach (long sid in (long[])[1, 2])
+        {
+            stage.Server(sid).LosePower(new PowerLoss(null, Survival: 1));
+            BitRot.FlipFirstRecord(stage.Server(sid));
+            stage.Start(sid);
+        }
+
+        user.AcceptDataLoss(1);
+        user.StartAll();
+    })
+    {
+        Marks = ["started-without-files", "member-repaired"],
+    };
+
+    /// <summary>Fails if a tree that contradicts its log leads, and spreads to the empty member.</summary>
+    public static readonly Scenario WrongTreeOnDisk = new("An operator starts an empty member beside one with a wrong tree", static stage =>
+    {
+        Operator user = new(stage);
+        stage.Begin();
+        stage.Commit(20);
+        SimulatedServer wrong = stage.Server(stage.Leader);
+        user.StopAll();
+        wrong.LosePower(new PowerLoss(null, Survival: 1));
+        BitRot.ChangeFirstRecord(wrong);
+        stage.Server(wrong.Sid == 1 ? 2 : 1).Initialize();
+        user.StartAll();
+    })
+    {
+        Marks = ["started-without-files", "member-repaired"],
+    };
+
+    /// <summary>Fails if a wrong tree and its copy outvote the correct one, or if the wrong digests in its log cost that one its vote.</summary>
+    public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static stage =>
+    {
+        Operator user = new(stage);
+        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData, Deed.Delete);
+        stage.Begin();
+        stage.MakeLead(3);
+        stage.Commit(20);
+        stage.Kill(1);
+        stage.Server(1).LoseDisk();
+        stage.Commit(20);
+
+        // No client reads the root, so only the digest shows the change.
+        DataTree tree = stage.Server(3).Replica!.State.Tree;
+        tree.Overwrite(tree.Find("")!.Value, [1]);
+        stage.Server(3).Condition.HasDiverged = true;
+        stage.Commit(20);
+        stage.Start(1);
+        foreach (long sid in (long[])[1, 2])
+        {
+            stage.RequireAllToServe();
+            stage.Pass(3);
+            user.Restart(sid);
+        }
+
+        stage.RequireAllToServe();
+        stage.Pass(3);
+        user.KeepHistoryOf(2);
+        user.StartAll();
+    })
+    {
+        Adapt = static plan => plan with { Besides = new Oddities { Diverges = true } },
+        Marks = ["DigestsDisagree"],
+    };
+
+    /// <summary>Fails if empty members elect a leader beside the only copy, or while the operator restarts its member.</summary>
+    public static readonly Scenario OnlyCopy = new("An operator starts two empty members beside the only copy", static stage =>
+    {
+        Operator user = new(stage);
+        stage.Begin();
+        stage.Commit(20);
+        user.StopAll();
+        SimulatedServer keeper = stage.Server(1 + (long)(stage.World.Plan.Seed % 3));
+        keeper.LosePower(new PowerLoss(null, Survival: 1));
+        DiskCopy intact = keeper.CopyDisk();
+        BitRot.FlipFirstRecord(keeper);
+        keeper.Start();
+        foreach (SimulatedServer other in stage.World.Servers.Where(server => server != keeper))
+        {
+            other.Initialize();
+            other.Start();
+        }
+
+        stage.Pass(20);
+        stage.Kill(keeper.Sid);
+        stage.Pass(20);
+        keeper.SetBack(intact);
+        keeper.Start();
+        stage.RequireAllToServe();
+    })
+    {
+        Marks = ["HistoryElsewhere"],
+    };
+
+    /// <summary>Fails if a member serves the data for which it is kept out, also after a restart without contact to the others.</summary>
+    public static readonly Scenario KeptOut = new("An operator leaves a member kept out, with read-only mode on", static stage =>
+    {
+        if (stage.World.Plan.Seed % 2 == 0)
+        {
+            StartOnFork(stage);
+        }
+        else
+        {
+            stage.Begin(2, 3);
+            stage.Commit(20);
+            stage.Server(1).BecomeStranger(ForeignDisk.Create(new Chance(stage.World.Plan.Seed), epoch: 1));
+            stage.Start(1);
+        }
+
+        RequireNoReads(ticks: 40);
+        stage.Isolate(1);
+        new Operator(stage).Restart(1);
+        RequireNoReads(ticks: 15);
+
+        void RequireNoReads(int ticks)
+        {
+            if (stage.TryUntil(() => stage.Server(1).Replica!.IsReadOnly, ticks))
+                throw new ViolationException("I2", $"{stage.Server(1)} is kept out, and serves read-only clients");
+        }
+    })
+    {
+        Adapt = static plan => plan with { LocalSessions = true },
+    };
+
+    /// <summary>All procedures.</summary>
+    public static readonly Scenario[] All =
+        [KeepLeadersHistory, KeepOneHistory, TooManyDamaged, WrongTreeOnDisk, CopyOfWrongTree, OnlyCopy, KeptOut];
+
+    /// <summary>
+    /// Starts server 1 with a history that has left the ensemble's and would win an election against it. A twin of the run, with the same
+    /// seed, writes that history. It ends in an epoch with the same number as the ensemble's, or in a later one.
+    /// </summary>
+    private static void StartOnFork(Stage stage)
+    {
+        Stage twin = new(new SimulatedWorld(stage.World.Plan));
+        foreach (Stage each in (Stage[])[stage, twin])
+        {
+            each.Begin();
+            each.Commit(10);
+        }
+
+        twin.Commit(10);
+        for (ulong elections = 1 + (stage.World.Plan.Seed / Operator.Orders % 2); elections > 0; elections--)
+        {
+            twin.RestartLeader();
+            twin.Commit(80);
+        }
+
+        for (long sid = 1; sid <= 3; sid++)
+            stage.Kill(sid);
+        stage.Start(2);
+        stage.Start(3);
+        stage.Commit(5);
+        stage.Server(1).BecomeStranger(twin.CopyDisk(1));
+        stage.Start(1);
+        stage.Until("it refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
+        stage.Pass(1);
+    }
+}

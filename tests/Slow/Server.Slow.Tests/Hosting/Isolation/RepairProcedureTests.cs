@@ -1,0 +1,176 @@
+using Coordination.Testing;
+using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
+
+namespace Coordination.Server.Tests.Hosting.Isolation;
+
+/// <summary>An operator who follows the log's advice ends with the history that was chosen.</summary>
+public sealed class RepairProcedureTests
+{
+    [Fact]
+    public async Task A_rejected_history_does_not_lead_when_its_member_starts_first()
+    {
+        await using IsolationRun run = new();
+        (ProgramMember emptied, ProgramMember rejected, ProgramMember lagging) = await run.ServeAllAsync();
+        await run.WriteAsync(emptied, "early", 20);
+        await run.HaveAllWritesAsync(lagging);
+        await lagging.KillAsync();
+        await (await run.ServeAsync(emptied, rejected)).KillAsync();
+        await run.WriteAsync(await run.ServeAsync(emptied, rejected), "late", 300);
+        await run.HaveAllWritesAsync(rejected);
+        await StopAsync(rejected);
+        await emptied.KillAsync();
+        new MemberFiles(emptied).Erase();
+        await run.WriteAsync(await run.ServeAsync(emptied, lagging), "new", 3);
+        run.Forget("late");
+        MemberFiles files = new(rejected);
+        Dictionary<string, byte[]> history = files.History();
+        rejected.Start();
+        await run.ErrorAsync(CommittedDataMissing, rejected);
+        await StopAsync(rejected);
+        await Task.WhenAll(emptied.KillAsync(), lagging.KillAsync());
+
+        // The decision must outlast a restart, and the operator may repeat it.
+        for (int start = 0; start < 2; start++)
+        {
+            await rejected.KillAsync();
+            files.AcceptDataLoss();
+            rejected.Start();
+            await run.ErrorAsync(LossAccepted, rejected);
+        }
+
+        await rejected.KillAsync();
+        rejected.Start();
+        lagging.Start();
+        await run.StayOutAsync(rejected, lagging);
+        await run.ServeAsync(run.All);
+
+        await run.HaveAllWritesAsync(run.All);
+        MemberFiles.AssertQuarantined(history);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_empty_member_gets_the_tree_that_matches_its_log(bool inSnapshot)
+    {
+        await using IsolationRun run = new();
+        (ProgramMember wrong, ProgramMember right, ProgramMember empty) = (run[3], run[2], run[1]);
+        await run.WriteAsync(await run.ServeAsync(run.All), "a", 200);
+
+        // A follower's reply shows that it has the whole log. With equal logs, the highest id wins.
+        await run.HaveAllWritesAsync(run.All);
+        await run.WaitAsync(async () => await ZxidAsync(wrong) == await ZxidAsync(right), "the members do not have the same log");
+        await Task.WhenAll(run.All.Select(static member => member.KillAsync()));
+        new MemberFiles(wrong).ChangeValue("/a100", inSnapshot);
+        new MemberFiles(empty).Erase();
+        Dictionary<string, byte[]> history = new MemberFiles(wrong).History();
+
+        wrong.Start();
+        right.Start();
+        Assert.Contains("digest", await run.ErrorAsync(Damaged, wrong), StringComparison.Ordinal);
+        await run.StayOutAsync(wrong, right);
+
+        Assert.Same(right, await run.ServeAsync(run.All));
+        await run.HaveAllWritesAsync(run.All);
+        MemberFiles.AssertQuarantined(history);
+        Assert.False(HasLogged(right, Damaged), right.ToString());
+    }
+
+    [Fact]
+    public async Task A_wrong_tree_that_got_its_vote_back_and_its_copy_do_not_outvote_the_correct_one()
+    {
+        await using IsolationRun run = new();
+        (ProgramMember empty, ProgramMember wrong, ProgramMember right) = await run.ServeAllAsync();
+        await run.WriteAsync(right, "a", 200);
+        await StopAsync(right);
+        await run.WriteAsync(wrong, "b", 5);
+        await StopAsync(wrong);
+        await empty.KillAsync();
+        new MemberFiles(empty).Erase();
+        new MemberFiles(wrong).ChangeValue("/a100", inSnapshot: false);
+        new MemberFiles(wrong).AcceptDataLoss();
+
+        Assert.Same(wrong, await run.ServeAsync(wrong, right));
+        await run.ErrorAsync(NoDigestQuorum, wrong);
+        await run.WriteAsync(await run.ServeAsync(run.All), "c", 5);
+        foreach (ProgramMember member in (ProgramMember[])[empty, right])
+        {
+            await StopAsync(member);
+            await run.WriteAsync(await run.ServeAsync(run.All), $"after{member.Id}-", 5);
+            await run.HaveAllWritesAsync(right);
+        }
+
+        // The operator keeps the correct member's history, although its log now has the other tree's digests.
+        await StopAsync(right);
+        await Task.WhenAll(wrong.KillAsync(), empty.KillAsync());
+        Assert.False(Directory.Exists(new MemberFiles(right).Quarantine), right.ToString());
+        new MemberFiles(wrong).Erase();
+        new MemberFiles(empty).Erase();
+        await run.ServeAsync(right, wrong);
+        await run.ServeAsync(run.All);
+        await run.HaveAllWritesAsync(run.All);
+    }
+
+    [Fact]
+    public async Task Emptied_members_wait_for_a_damaged_member_that_has_the_only_copy()
+    {
+        await using IsolationRun run = new();
+        (ProgramMember first, ProgramMember keeper, ProgramMember second) = await run.ServeAllAsync();
+        await run.WriteAsync(keeper, "a", 20);
+        await run.WriteAsync(keeper, "b", 20);
+        await StopAsync(keeper);
+        await Task.WhenAll(first.KillAsync(), second.KillAsync());
+        new MemberFiles(first).Erase();
+        new MemberFiles(second).Erase();
+        new MemberFiles(keeper).FlipBitInLog("/b0");
+        run.Forget("b");
+        keeper.Start();
+        await run.ErrorAsync(Damaged, keeper);
+
+        first.Start();
+        await run.WarningAsync(HistoryElsewhere, first);
+        second.Start();
+        await run.WarningAsync(HistoryElsewhere, second);
+        await keeper.KillAsync();
+        await run.StayOutAsync(first, second);
+        new MemberFiles(keeper).AcceptDataLoss();
+
+        Assert.Same(keeper, await run.ServeAsync(run.All));
+        await run.HaveAllWritesAsync(run.All);
+    }
+
+    [Fact]
+    public async Task The_only_copy_is_neither_served_nor_given_up_after_emptied_members_elected_a_leader()
+    {
+        Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["readonlymode.enabled"] = "true" };
+        await using IsolationRun run = new(new() { Configuration = settings });
+        (ProgramMember first, ProgramMember keeper, ProgramMember second) = await run.ServeAllAsync();
+        await run.WriteAsync(keeper, "a", 20);
+        await StopAsync(keeper);
+        await EraseOthersAsync();
+        await run.ServeAsync(first, second);
+        await run.IdentityAsync(first, second);
+
+        keeper.Start();
+        Assert.Contains("only copy", await run.ErrorAsync(OtherEnsemble, keeper), StringComparison.Ordinal);
+
+        // Read-only mode would begin after two seconds.
+        for (int i = 0; i < 3; i++)
+            await run.StayOutAsync(keeper);
+
+        await EraseOthersAsync();
+        await run.ServeAsync(keeper, first);
+        await run.ServeAsync(run.All);
+        await run.HaveAllWritesAsync(run.All);
+
+        async Task EraseOthersAsync()
+        {
+            await Task.WhenAll(first.KillAsync(), second.KillAsync());
+            new MemberFiles(first).Erase();
+            new MemberFiles(second).Erase();
+        }
+    }
+
+    private static async Task<string> ZxidAsync(ProgramMember member) =>
+        (await member.AskAsync("srvr", Cancellation)).Split('\n').Single(static line => line.StartsWith("Zxid", StringComparison.Ordinal));
+}
