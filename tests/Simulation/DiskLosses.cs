@@ -48,7 +48,8 @@ internal sealed class DiskLosses(SimulatedWorld world)
     /// <returns>Whether it was done. The undamaged voters must remain a quorum, and older servers would refuse to start.</returns>
     public bool TryDamage(SimulatedServer server, Chance chance)
     {
-        if (!world.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsStranger
+        // Before the first leader, the others are empty and would wait for the damaged member.
+        if (world.Rules.Leaders == 0 || !world.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsStranger
             || !AreReliableQuorum(except: [server.Sid]) || !server.HasQuarantineRoom)
         {
             return false;

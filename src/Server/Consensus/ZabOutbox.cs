@@ -187,5 +187,6 @@ internal enum PeerTraceKind
     Diverged,
     QuarantineFull,
     DigestsDisagree,
+    HistoryElsewhere,
     WriteTooLarge,
 }

@@ -10,6 +10,9 @@ internal sealed partial class ZabPeer
     // A first or second failure is common while members start or fail over, and needs no operator.
     private const int FailuresBeforeWarning = 3;
 
+    // In milliseconds. A new member normally finds the leader, or the candidate with history, much sooner.
+    private const int FoundingDelayBeforeWarning = 1000;
+
     /// <summary>Gives up this member's vote until a leader's snapshot has replaced its history.</summary>
     internal void GiveUpHistory() => IsTrusted = false;
 
@@ -123,6 +126,9 @@ internal sealed partial class ZabPeer
             string missing = $"the candidate lacks committed transactions up to {History.Agreed}";
             Guard.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
         }
+
+        if (Election.Awaited is { } holder && Now - _roleSince >= FoundingDelayBeforeWarning)
+            Guard.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
 
         if (Election.Missing is { } silent)
         {

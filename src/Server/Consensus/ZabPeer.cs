@@ -32,7 +32,7 @@ internal sealed partial class ZabPeer : IPeer
         History = new History(start.Last, options.MaxHistoryBytes, record.Committed);
         Guard = new HistoryGuard(this, record, start.IsSuspect, start.QuarantineRoom) { MayDiscard = start.MayDiscard };
         Votes = new VoteFilter(this);
-        Digests = new DigestProbe(outbox);
+        Digests = new DigestProbe(outbox, Guard);
         if (start.Recent is { } recent)
         {
             History.Recover(recent.Before, recent.Batches);
@@ -72,6 +72,9 @@ internal sealed partial class ZabPeer : IPeer
     /// member could elect a leader that lacks them, so it has no vote until it has a leader's snapshot.
     /// </summary>
     public bool IsTrusted { get; private set; }
+
+    /// <summary>Whether this member's tree may not be the ensemble's. No client may read it, not even in read-only mode.</summary>
+    public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.RefusedLeader);
 
     /// <summary>What this member knows to be committed, and which ensemble it belongs to.</summary>
     public HistoryGuard Guard { get; }
@@ -235,6 +238,7 @@ internal sealed partial class ZabPeer : IPeer
         if (status.IsEstablished)
         {
             Guard.MayDiscard = false;
+            Guard.Set(HistoryTraits.RefusedLeader, isSet: false);
             Attempts.Establish(Now);
         }
 

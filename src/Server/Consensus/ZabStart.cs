@@ -21,7 +21,7 @@ internal sealed record ZabStart(
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>Whether an operator has accepted the loss of the history. A copy of it is in the quarantine folder.</summary>
+    /// <summary>Whether an operator has accepted the loss of the history. The quarantine folder has it, or will get it.</summary>
     public bool MayDiscard { get; init; }
 
     /// <summary>How many more sets of files fit into the quarantine folder.</summary>

@@ -29,6 +29,9 @@ internal sealed partial class IntegrityLog(ILogger logger)
             case PeerTraceKind.DigestsDisagree:
                 LogDigestsDisagree(logger, fact.Detail);
                 return true;
+            case PeerTraceKind.HistoryElsewhere:
+                LogHistoryElsewhere(logger, fact.Sid);
+                return true;
             default:
                 return false;
         }
@@ -44,8 +47,9 @@ internal sealed partial class IntegrityLog(ILogger logger)
     private static partial void LogCommittedLost(ILogger logger, long sid, string detail);
 
     [LoggerMessage(740, LogLevel.Error,
-        "Server {Sid} and this member have data of different ensembles: {Detail}. They refuse each other and keep their data. Stop the "
-        + "member that has the wrong volume, and mount the right one or move its version-2 folders away. See docs/repair.md")]
+        "Server {Sid} and this member have data of different ensembles: {Detail}. They refuse each other and keep their data. Delete "
+        + "nothing: if emptied members have elected a leader, the member that stays out has the only copy of the earlier data. If it has "
+        + "the wrong volume, mount the right one. See 'Foreign data' in docs/repair.md")]
     private static partial void LogForeignMember(ILogger logger, long sid, string detail);
 
     [LoggerMessage(741, LogLevel.Error,
@@ -70,12 +74,18 @@ internal sealed partial class IntegrityLog(ILogger logger)
     private static partial void LogRepaired(ILogger logger, string folder);
 
     [LoggerMessage(745, LogLevel.Error,
-        "This member stays out: it must move its files to the folder 'quarantine' in dataDir, which is full. Move or delete the folders "
-        + "in it, or raise coordination.quarantineLimit, and restart the member")]
+        "This member stays out: it must move its files to the folder 'quarantine' in dataDir, which is full. Move the folders in it "
+        + "elsewhere, or raise coordination.quarantineLimit, and restart the member")]
     private static partial void LogQuarantineFull(ILogger logger);
 
     [LoggerMessage(746, LogLevel.Error,
         "The members' trees differ, and no quorum agrees on one digest: {Detail}. Clients can read different data from different "
-        + "members. No member discards anything. Start any member that is down. See 'The trees differ' in docs/repair.md")]
+        + "members. No member discards anything. Start any member that is down and still has its data. A copy of another member's "
+        + "tree decides nothing. See 'The trees differ' in docs/repair.md")]
     private static partial void LogDigestsDisagree(ILogger logger, string detail);
+
+    [LoggerMessage(747, LogLevel.Warning,
+        "This member has no data, and does not found a new ensemble because server {Sid} has history, which may be the only copy. That "
+        + "server's log says why it does not lead. See 'Empty members wait' in docs/repair.md")]
+    private static partial void LogHistoryElsewhere(ILogger logger, long sid);
 }

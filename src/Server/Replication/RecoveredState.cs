@@ -54,8 +54,8 @@ internal sealed class RecoveredState
     /// </summary>
     public int DigestMismatches { get; private set; }
 
-    /// <summary>Whether the last replayed digest matched the tree.</summary>
-    public bool LastDigestMatched { get; private set; } = true;
+    /// <summary>Whether the last digest matched the tree: that of a replayed entry, or else that of the snapshot.</summary>
+    public bool LastDigestMatched { get; set; } = true;
 
     /// <summary>Reads the snapshot taken at <paramref name="zxid"/>, from after its file header up to its first seal.</summary>
     public static RecoveredState Load(ISnapshotInput input, Zxid zxid)

@@ -57,6 +57,9 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
             Zxid committed = new(reader.ReadInt64());
             return reader.ReadBuffer() is { Length: GuidSize } id
                 ? new CommitRecord(committed, new Guid(id, bigEndian: true), new Zxid(reader.ReadInt64()), EpochGaps.Read(ref reader))
+                {
+                    Traits = (HistoryTraits)reader.ReadInt32(),
+                }
                 : null;
         }
         catch (JuteFormatException)
@@ -76,6 +79,16 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         disk.SyncDirectory(options.SnapshotFiles);
     }
 
+    /// <summary>
+    /// Durably forgets what was committed, because the history was salvaged up to a zxid. Its gaps stay, so that other members can still
+    /// tell it from a history with the same epoch numbers.
+    /// </summary>
+    public void Shorten(Zxid last)
+    {
+        CommitRecord old = TryRead() ?? CommitRecord.None;
+        Replace(CommitRecord.None with { Gaps = old.Gaps.UpTo(last.Epoch), Traits = old.Traits & HistoryTraits.Copy });
+    }
+
     /// <summary>Marks a former member's directory as standalone, so its whole log counts as committed if it rejoins.</summary>
     public void MarkStandalone()
     {
@@ -92,6 +105,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         writer.WriteBuffer(record.Id.ToByteArray(bigEndian: true));
         writer.WriteInt64(record.ChosenAt.Value);
         record.Gaps.Write(ref writer);
+        writer.WriteInt32((int)record.Traits);
         writer.Flush();
 
         Span<byte> sector = stackalloc byte[Size];

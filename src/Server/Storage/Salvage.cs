@@ -1,6 +1,5 @@
 using System.Globalization;
 using Coordination.Protocol;
-using Coordination.Server.Consensus.Integrity;
 
 namespace Coordination.Server.Storage;
 
@@ -44,7 +43,7 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
             Path.Combine(options.SnapshotFiles, DataFileName.Unfinished(EpochFiles.CurrentName)),
             Path.Combine(options.SnapshotFiles, EpochFiles.CurrentName),
             last.Epoch.ToString(CultureInfo.InvariantCulture));
-        new CommitRecordFile(disk, options).Replace(CommitRecord.None);
+        new CommitRecordFile(disk, options).Shorten(last);
         new ResyncFile(disk, options).Remove();
         SmallFile.Remove(disk, permission);
         return $"'{permission}' was found and removed. The member's history now ends at {last}{copy}";

@@ -25,7 +25,7 @@ internal sealed partial class SimulatedServer
     private const int RecordDelay = 5000;
 
     private CommitRecord _record;
-    private Guid _syncedId;
+    private (Guid Id, HistoryTraits Traits) _synced;
     private bool _isRecordDue;
 
     /// <summary>The directories of the snapshots and logs that are in use.</summary>
@@ -124,8 +124,8 @@ internal sealed partial class SimulatedServer
         _isRecordDue = false;
         try
         {
-            Store!.Commits.Write(_record, sync: _record.Id != _syncedId);
-            _syncedId = _record.Id;
+            Store!.Commits.Write(_record, sync: (_record.Id, _record.Traits) != _synced);
+            _synced = (_record.Id, _record.Traits);
         }
         catch (DiskSyncException failed)
         {

@@ -149,7 +149,7 @@ internal sealed partial class SimulatedServer : IMemberState
         ReplicaOptions options = _world.Plan.Script?.Replica(ReplicaOptions()) ?? ReplicaOptions();
         EnsembleMembership membership = new(budget?.Apply(consensus) ?? consensus, StartFrom(member));
         Replica = new Replica(budget?.Apply(options) ?? options, member.State, membership);
-        (_record, _syncedId, _isRecordDue) = (Replica.Ensemble!.Guard.Record, Guid.Empty, false);
+        (_record, _synced, _isRecordDue) = (Replica.Ensemble!.Guard.Record, default, false);
         _world.Network.Started(this);
         Begin();
         End();

@@ -105,7 +105,7 @@ internal sealed partial class LeaderElection
     /// </summary>
     private bool TryJoin(VoteTable votes, in CastVote vote)
     {
-        if (!votes.HasQuorum(vote, Electorate.NewCommittedTally()))
+        if (!votes.HasQuorum(vote, Electorate.NewCommittedTally()) || _founding.FindObstacle(vote.Vote) is not null)
             return false;
         if (vote.Vote.Leader == options.MyId ? vote.Vote.Round != Round || !HasVote : !votes.IsLeading(vote.Vote.Leader))
             return false;
@@ -167,16 +167,20 @@ internal sealed partial class LeaderElection
     private void EndIfQuorumAgrees(long now)
     {
         CastVote proposal = Proposal;
-        if (!_round.HasQuorum(proposal, Electorate))
+        if (!_round.HasQuorum(proposal, Electorate) || _founding.FindObstacle(Current) is not null)
         {
             _finalAt = Never;
             return;
         }
 
         if (Electorate.Voters.All(server => _round.IsSupportedBy(server, proposal) || (server != options.MyId && _unreachable.Contains(server))))
+        {
             End(Current);
-        else if (_finalAt == Never)
-            _finalAt = now + options.FinalWait;
+            return;
+        }
+
+        long earliest = _founding.EarliestEnd(Current, Electorate.Voters.Where(server => server != options.MyId && MayBeReached(server)));
+        _finalAt = Math.Min(_finalAt, Math.Max(now + options.FinalWait, earliest));
     }
 
     private void End(in Vote vote)

@@ -15,6 +15,7 @@ internal sealed partial class LeaderElection(ElectionOptions options, Electorate
     private readonly VoteTable _established = new();
     private readonly SortedSet<long> _unreachable = [];
     private readonly SearchProgress _search = new(options.MyId, options.Timeout);
+    private readonly Founding _founding = new(options.Timeout);
 
     // The vote of a server that says that it leads, which no quorum has confirmed to this server.
     private Vote? _unconfirmed;
@@ -57,6 +58,9 @@ internal sealed partial class LeaderElection(ElectionOptions options, Electorate
     /// <summary>The silent voters, set when this server finds that it cannot hear a quorum. The owner reports and clears it.</summary>
     public long[]? Missing { get; set; }
 
+    /// <summary>The member whose history keeps this empty voter from founding an ensemble, or null.</summary>
+    public long? Awaited => IsRunning && HasVote ? _founding.FindObstacle(Current) : null;
+
     /// <summary>When <see cref="Tick"/> is next due, or <see cref="long.MaxValue"/>.</summary>
     public long NextTickAt => Math.Min(Math.Min(_resendAt, _finalAt != Never ? _finalAt : _renewsAt), IsRunning ? _search.NextTickAt : Never);
 
@@ -83,6 +87,7 @@ internal sealed partial class LeaderElection(ElectionOptions options, Electorate
         _candidacy = candidacy;
         _unconfirmed = null;
         _search.Begin(now);
+        _founding.Begin(now);
         EnterRound(Round + 1, now);
 
         // A server without a vote refuses no candidate.
@@ -98,11 +103,15 @@ internal sealed partial class LeaderElection(ElectionOptions options, Electorate
             return;
 
         _unreachable.Remove(sender);
+        bool isListed = Electorate.IsVoter(sender) || Electorate.Committed.Find(sender) is not null;
+        bool isNews = isListed && _founding.Hear(sender, notification);
         if (TryAdopt(notification))
             return;
 
         if (ElectionAnswer.IsOwed(this, sender, notification) && (!IsRunning || MayAnswer(sender, now)))
             Announce(sender);
+        if (isNews && IsRunning && Founding.IsEmpty(Current))
+            EndIfQuorumAgrees(now);
         if (!IsRunning || !Electorate.IsVoter(sender))
             return;
 
@@ -257,7 +266,7 @@ internal sealed partial class LeaderElection(ElectionOptions options, Electorate
     /// </summary>
     private void FollowUnconfirmed()
     {
-        if (!IsRunning || !_search.IsStuck || _finalAt != Never || _unconfirmed is not { } vote)
+        if (!IsRunning || !_search.IsStuck || _finalAt != Never || _unconfirmed is not { } vote || _founding.FindObstacle(vote) is not null)
             return;
 
         Round = Math.Max(Round, vote.Round);

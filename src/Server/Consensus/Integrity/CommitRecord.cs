@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// What a member knows to be committed, as it is kept across restarts. All of it stays true when the history grows, so an outdated record
-/// is safe.
+/// What a member knows to be committed, as it is kept across restarts. Apart from its traits, it stays true when the history grows, so an
+/// outdated record is safe.
 /// </summary>
 /// <param name="Committed">A committed transaction in this member's log, or zero.</param>
 /// <param name="Id">The committed identity of the ensemble, or <see cref="Guid.Empty"/>.</param>
@@ -13,4 +13,29 @@ namespace Coordination.Server.Consensus.Integrity;
 internal readonly record struct CommitRecord(Zxid Committed, Guid Id, Zxid ChosenAt, EpochGaps Gaps)
 {
     public static CommitRecord None => new(Zxid.Zero, Guid.Empty, Zxid.Zero, EpochGaps.None);
+
+    /// <summary>What else is known about the history. Release 0.1.1 ignores and drops it.</summary>
+    public HistoryTraits Traits { get; init; }
+
+    /// <summary>
+    /// Whether the running tree matched the last digest, so that a mismatch at startup shows changed files. Nothing is known about that for
+    /// the files of Apache ZooKeeper or release 0.1.0, or after an operator has accepted a loss.
+    /// </summary>
+    public bool ExpectsDigestToMatch => Committed > Zxid.Zero && !Traits.HasFlag(HistoryTraits.DisputedDigest);
+}
+
+/// <summary>Facts about a member's history that must outlast a restart. They can become false again, so each change is fsynced.</summary>
+[Flags]
+internal enum HistoryTraits
+{
+    None = 0,
+
+    /// <summary>The member has refused a leader's history, and has not been part of an ensemble since.</summary>
+    RefusedLeader = 1,
+
+    /// <summary>The tree came from another member's snapshot, and has not matched the trees of all voters since.</summary>
+    Copy = 2,
+
+    /// <summary>The running tree did not match the last digest in the log. That digest cannot show that the files have changed.</summary>
+    DisputedDigest = 4,
 }

@@ -5,7 +5,7 @@ namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
 /// The leader's comparison of all trees at one zxid, held when a member joins or sees a mismatch. A member that differs from a quorum must
-/// resynchronize. Without a quorum for one digest, no member does.
+/// resynchronize. Without a quorum for one digest, no member does. A copy only repeats its source, so it counts in no such quorum.
 /// </summary>
 /// <param name="peer">The leader.</param>
 /// <param name="learners">Its learners.</param>
@@ -13,6 +13,7 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
 {
     private readonly SortedDictionary<long, (LearnerProgress? Learner, ulong Digest)> _answers = [];
     private readonly List<LearnerProgress> _awaited = [];
+    private readonly SortedSet<long> _copies = [];
     private Zxid _at;
     private long _startedAt;
     private bool _isRunning;
@@ -33,8 +34,12 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
         }
 
         ulong digest = (ulong)new JuteReader(packet.Data).ReadInt64();
-        if (_isRunning && packet.Zxid == _at && _awaited.Remove(learner))
-            _answers[learner.Link.Sid] = (learner, digest);
+        if (!_isRunning || packet.Zxid != _at || !_awaited.Remove(learner))
+            return;
+
+        _answers[learner.Link.Sid] = (learner, digest);
+        if (packet.Data[sizeof(ulong)..] is [1, ..])
+            _copies.Add(learner.Link.Sid);
     }
 
     /// <summary>Evaluates the digests received so far, and starts the next comparison if one is due.</summary>
@@ -58,6 +63,9 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
         (_at, _startedAt, _isRunning, _hasNewcomer, _hasMismatch) = (peer.History.Last, peer.Now, true, false, false);
         _answers.Clear();
         _awaited.Clear();
+        _copies.Clear();
+        if (peer.Guard.Has(HistoryTraits.Copy))
+            _copies.Add(peer.Options.Sid);
         peer.Digests.Ask(_at, leader: null);
         foreach (LearnerProgress learner in learners)
         {
@@ -76,13 +84,17 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
         _awaited.RemoveAll(static learner => learner.Link.IsOver);
         _isRunning = (_awaited.Count > 0 || !_answers.ContainsKey(me)) && peer.Now - _startedAt < peer.Options.SyncMilliseconds;
         if (AreEqual())
+        {
+            ConfirmCopies();
             return null;
+        }
 
         if (FindAgreed() is { } agreed)
             return ResynchronizeOutliers(agreed) ? Explain(_at) : null;
         if (!_isRunning)
         {
-            string digests = string.Join(", ", _answers.Select(static answer => $"server {answer.Key} has {answer.Value.Digest:x}"));
+            string digests = string.Join(", ", _answers.Select(
+                answer => $"server {answer.Key} has {answer.Value.Digest:x}{(_copies.Contains(answer.Key) ? " (a copy)" : "")}"));
             peer.Guard.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {digests}");
         }
 
@@ -101,6 +113,23 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
         return true;
     }
 
+    /// <summary>If no voter has another tree, a copy repeats no side of a difference, and is a witness of later ones.</summary>
+    private void ConfirmCopies()
+    {
+        if (_copies.Count == 0 || !peer.Election.Electorate.Voters.All(_answers.ContainsKey))
+            return;
+
+        foreach ((long sid, (LearnerProgress? learner, _)) in _answers)
+        {
+            if (!_copies.Remove(sid))
+                continue;
+            if (learner is null)
+                peer.Guard.Set(HistoryTraits.Copy, isSet: false);
+            else if (!learner.Link.IsOver)
+                IntegrityPackets.Send(peer.Outbox, learner.Link, IntegrityPackets.Confirmed, _at);
+        }
+    }
+
     private ulong? FindAgreed()
     {
         foreach ((_, ulong candidate) in _answers.Values)
@@ -108,7 +137,7 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
             QuorumTally tally = peer.Membership.NewTally();
             foreach ((long sid, (LearnerProgress? learner, ulong digest)) in _answers)
             {
-                if (digest == candidate && learner is not { IsObserver: true })
+                if (digest == candidate && learner is not { IsObserver: true } && !_copies.Contains(sid))
                     tally.Add(sid);
             }
 

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>Takes the digest of this member's tree at the zxid that the leader asks for, and passes mismatches on to the leader.</summary>
-internal sealed class DigestProbe(ZabOutbox outbox)
+internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
 {
     private static readonly Zxid Never = new(long.MaxValue);
 
@@ -53,8 +53,9 @@ internal sealed class DigestProbe(ZabOutbox outbox)
         Answer = digest;
         if (_leader is { IsOver: false } link)
         {
-            byte[] data = new byte[sizeof(ulong)];
+            byte[] data = new byte[sizeof(ulong) + 1];
             BinaryPrimitives.WriteUInt64BigEndian(data, digest);
+            data[^1] = (byte)(guard.Has(HistoryTraits.Copy) ? 1 : 0);
             IntegrityPackets.Send(outbox, link, IntegrityPackets.Digest, _wantedAt, data);
         }
 

@@ -52,6 +52,9 @@ internal sealed class EpochGaps
     /// <summary>Adds what another member knows of the same history.</summary>
     public EpochGaps With(EpochGaps other) => new(other._gaps.Concat(_gaps));
 
+    /// <summary>The gaps of a history that was shortened to end in an epoch.</summary>
+    public EpochGaps UpTo(int epoch) => new(_gaps.Where(gap => gap.Epoch <= epoch));
+
     /// <summary>If the history skips a zxid, returns its last transaction before that; otherwise null.</summary>
     public Zxid? FindSkip(Zxid zxid)
     {

@@ -10,6 +10,7 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
 
     private readonly Dictionary<(PeerTraceKind Kind, long Sid), long> _reportedAt = [];
     private int _quarantineRoom = quarantineRoom;
+    private HistoryTraits _traits = start.Traits;
     private IdentityView _identity =
         start.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, start.Id, start.ChosenAt, start.Committed, IsCommitted: true);
 
@@ -36,10 +37,16 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
             History history = peer.History;
             Zxid committed = peer.IsTrusted && history.Persisted < history.Agreed ? history.Persisted : history.Agreed;
             return _identity.Id != Guid.Empty && _identity.ChosenAt <= committed
-                ? new CommitRecord(committed, _identity.Id, _identity.ChosenAt, Gaps)
-                : new CommitRecord(committed, Guid.Empty, Zxid.Zero, Gaps);
+                ? new CommitRecord(committed, _identity.Id, _identity.ChosenAt, Gaps) { Traits = _traits }
+                : new CommitRecord(committed, Guid.Empty, Zxid.Zero, Gaps) { Traits = _traits };
         }
     }
+
+    /// <summary>Whether the history has a trait.</summary>
+    public bool Has(HistoryTraits trait) => (_traits & trait) != HistoryTraits.None;
+
+    /// <summary>Adds or removes a trait.</summary>
+    public void Set(HistoryTraits trait, bool isSet) => _traits = isSet ? _traits | trait : _traits & ~trait;
 
     /// <summary>Input: the tree has changed. A damaged member starts with an empty tree, which says less than its record.</summary>
     public void See(in IdentityView tree)
@@ -71,6 +78,7 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
         if (IsSuspect)
             _quarantineRoom--;
         IsSuspect = false;
+        _traits = HistoryTraits.Copy;
     }
 
     /// <summary>Reports a lasting problem, at most once a minute for each server.</summary>

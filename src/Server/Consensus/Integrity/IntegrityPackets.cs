@@ -19,11 +19,17 @@ internal static class IntegrityPackets
     /// <summary>Leader to learner: report the tree's digest when the tree is at the packet's zxid.</summary>
     public const QuorumPacketType AskDigest = (QuorumPacketType)0x113;
 
-    /// <summary>Learner to leader: the data is the 8-byte digest of its tree at the packet's zxid.</summary>
+    /// <summary>
+    /// Learner to leader: the data is the 8-byte digest of its tree at the packet's zxid, and then the byte 1 if the tree is a
+    /// <see cref="HistoryTraits.Copy"/>. Release 0.1.1 neither sends nor reads that byte.
+    /// </summary>
     public const QuorumPacketType Digest = (QuorumPacketType)0x114;
 
     /// <summary>Leader to learner: a quorum has another digest at the packet's zxid.</summary>
     public const QuorumPacketType Diverged = (QuorumPacketType)0x115;
+
+    /// <summary>Leader to a learner that has reported a copy: all voters have its digest at the packet's zxid.</summary>
+    public const QuorumPacketType Confirmed = (QuorumPacketType)0x116;
 
     /// <summary>Appends a packet to the output of a link.</summary>
     public static void Send(ZabOutbox outbox, PeerLink link, QuorumPacketType type, Zxid zxid, byte[]? data = null)

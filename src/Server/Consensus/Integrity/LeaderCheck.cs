@@ -22,7 +22,7 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
     {
         Gaps = history.Gaps;
         if (peer.Guard.IsForeign(leader, history.Identity))
-            return Foreign;
+            return StayOut(Foreign);
 
         // After a fork, equal zxids can name different transactions, so only a snapshot is safe. This leader has a quorum without the member.
         if (peer.Guard.MayDiscard && history.Epoch > 0)
@@ -43,7 +43,7 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
         // The leader may only have been deposed a moment ago, so this is no reason to refuse it in later elections.
         string why = $"it leads epoch {history.Epoch} and lacks the later epoch {peer.Epochs.Current}, with transactions up to {peer.History.Last}";
         peer.Guard.Report(PeerTraceKind.LeaderRefused, leader, why);
-        return why;
+        return StayOut(why);
     }
 
     /// <summary>The learner is about to ask for the history.</summary>
@@ -65,7 +65,7 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
             return null;
 
         peer.Votes.Shun(peer.Election.Current);
-        return Foreign;
+        return StayOut(Foreign);
     }
 
     /// <summary>The leader has sent all of its history.</summary>
@@ -76,6 +76,8 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
     /// <summary>The snapshot is about to replace the local files.</summary>
     public void BeforeInstallation()
     {
+        // Recorded this early, so that a crash right after the installation does not turn the copy into a witness.
+        peer.Guard.Set(HistoryTraits.Copy, isSet: true);
         if (MayHoldOnlyCopy)
             peer.Guard.Suspect($"the leader lacks transaction {peer.History.Last}, and nothing records whether it was committed");
     }
@@ -103,6 +105,12 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
     {
         peer.Votes.Shun(peer.Election.Current);
         peer.Guard.Report(PeerTraceKind.LeaderRefused, leader, why);
+        return StayOut(why);
+    }
+
+    private string StayOut(string why)
+    {
+        peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: true);
         return why;
     }
 }

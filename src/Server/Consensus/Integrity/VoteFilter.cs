@@ -56,6 +56,9 @@ internal sealed class VoteFilter(ZabPeer peer)
         if (peer.Membership.LastSeen.Find(sid) is null && !peer.Membership.IsVoter(sid))
             return;
 
+        // If the other ensemble has a leader and this member has none, this member is the one that is kept out.
+        if (!isLooking && !peer.Status.IsEstablished)
+            peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: true);
         peer.Election.SetReachable(sid, isReachable: false, peer.Now);
         _foreign.TryAdd(sid, 0);
         if (!isLooking || peer.Now < _foreign[sid])

@@ -88,6 +88,9 @@ internal abstract partial class LearnerRole
             case IntegrityPackets.AskDigest:
                 Peer.Digests.Ask(packet.Zxid, Link);
                 break;
+            case IntegrityPackets.Confirmed:
+                Peer.Guard.Set(HistoryTraits.Copy, isSet: false);
+                break;
             case IntegrityPackets.Diverged:
                 Peer.BecomeDiverged(DigestAudit.Explain(packet.Zxid));
                 break;

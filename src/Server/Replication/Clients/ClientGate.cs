@@ -95,9 +95,13 @@ internal sealed class ClientGate(
             context.TraceService($"paused while this server is {status.State}");
     }
 
-    /// <summary>Holds clients during a leadership transfer, and resumes them if the transfer fails.</summary>
+    /// <summary>
+    /// Holds clients during a leadership transfer, and resumes them if the transfer fails. Ends read-only mode once the member is kept out.
+    /// </summary>
     public void HoldOrResume()
     {
+        if (serving.IsReadOnly && context.Ensemble!.IsKeptOut)
+            EndReadOnly("this member's data is not the ensemble's");
         if (!serving.IsServing || !serving.MayServe)
             return;
 
@@ -111,12 +115,7 @@ internal sealed class ClientGate(
     public void RescheduleReadOnly()
     {
         if (serving.IsReadOnly)
-        {
-            serving.IsReadOnly = false;
-            connections.CloseAll(static link => link.IsReadOnly && link.Stage != LinkStage.Closed, CloseReason.NotServing);
-            sessions.Local.RemoveReadOnly();
-            context.TraceService("disconnected read-only clients: the election has finished");
-        }
+            EndReadOnly("the election has finished");
 
         _readOnlyFrom = serving.Status is { State: PeerState.Looking, IsResting: false } && context.Options.ReadOnlyMode
             ? context.Now + Math.Max(MinReadOnlyWait, context.Ensemble!.Options.Tick)
@@ -189,12 +188,20 @@ internal sealed class ClientGate(
             link.Stage != LinkStage.Closed && !link.IsReadOnly && (link.Stage != LinkStage.Connecting || link.IsHeld);
     }
 
+    private void EndReadOnly(string reason)
+    {
+        serving.IsReadOnly = false;
+        connections.CloseAll(static link => link.IsReadOnly && link.Stage != LinkStage.Closed, CloseReason.NotServing);
+        sessions.Local.RemoveReadOnly();
+        context.TraceService($"disconnected read-only clients: {reason}");
+    }
+
     private void BeginReadOnly()
     {
         _readOnlyFrom = long.MaxValue;
 
-        // A member that may have lost its disk must not present its empty tree as the truth.
-        if (!context.Ensemble!.IsTrusted)
+        // A member must not present an empty or foreign tree as the truth.
+        if (context.Ensemble!.IsKeptOut)
             return;
 
         serving.IsReadOnly = true;

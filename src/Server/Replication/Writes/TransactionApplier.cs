@@ -1,5 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Operations;
 using Coordination.Server.Tree;
 using Coordination.Server.Sessions;
@@ -89,7 +90,12 @@ internal sealed class TransactionApplier(
     /// </summary>
     private void CheckDigest(in Transaction transaction)
     {
-        if (transaction.Digest is not { } digest || digest == applied.State.Tree.Digest)
+        if (transaction.Digest is not { } digest)
+            return;
+
+        bool differs = digest != applied.State.Tree.Digest;
+        context.Ensemble!.Guard.Set(HistoryTraits.DisputedDigest, differs);
+        if (!differs)
             return;
 
         context.Statistics.DigestMismatches++;
@@ -101,6 +107,6 @@ internal sealed class TransactionApplier(
 
         if (context.Options.StopOnDigestMismatch)
             throw new InvariantException($"The local tree differs from the leader's: {detail}.");
-        context.Ensemble!.Digests.Mismatch();
+        context.Ensemble.Digests.Mismatch();
     }
 }

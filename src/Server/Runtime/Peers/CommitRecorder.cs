@@ -12,7 +12,7 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
     private readonly Lock _writing = new();
     private ITimer? _timer;
     private CommitRecord? _pending;
-    private Guid _syncedId;
+    private (Guid Id, HistoryTraits Traits) _synced;
     private bool _isDisposed;
 
     /// <summary>Takes a newer record. Never waits for the disk.</summary>
@@ -55,8 +55,8 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
 
             try
             {
-                file.Write(record, sync: record.Id != _syncedId);
-                _syncedId = record.Id;
+                file.Write(record, sync: (record.Id, record.Traits) != _synced);
+                _synced = (record.Id, record.Traits);
             }
             catch (DiskException)
             {

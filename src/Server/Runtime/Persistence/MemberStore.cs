@@ -75,7 +75,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <exception cref="StorageException">The data is damaged or inconsistent. The message says what to do.</exception>
     public static MemberStore Open(IDisk disk, StorageOptions options)
     {
-        string? acceptedLoss = new Salvage(disk, options).RunIfPermitted(static found => StateRebuild.Run(found, out _));
+        string? acceptedLoss = RejectedHistory.RunIfPermitted(disk, options)
+            ?? new Salvage(disk, options).RunIfPermitted(static found => StateRebuild.Run(found, out _));
         StorageEngine engine = StorageEngine.Open(disk, options);
         try
         {
@@ -193,7 +194,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         {
             Record = _record,
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
-            MayDiscard = AcceptedLoss is not null,
+            MayDiscard = AcceptedLoss is not null || Engine.Unusable == RejectedHistory.Reason,
             QuarantineRoom = _quarantine.Room,
         };
 
@@ -217,6 +218,14 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             return null;
         }
 
+        if (!state.LastDigestMatched && _options.RepairsDamage && _record.ExpectsDigestToMatch)
+        {
+            Engine.SetAside($"its tree at {state.LastZxid} does not match the digest in its own files");
+            return null;
+        }
+
+        if (!state.LastDigestMatched)
+            _record = _record with { Traits = _record.Traits | HistoryTraits.DisputedDigest };
         if (found.Snapshot is null && IsTrusted)
         {
             using SnapshotFileWriter file = Engine.BeginSnapshot(state.LastZxid);

@@ -97,7 +97,13 @@ internal static class StateRebuild
         (LoadedTree loaded, SnapshotTrailer trailer) = ReadSnapshot(reader, file, ahead, found.Records);
         if (!trailer.HasDigest)
             SnapshotName.Require(found, loaded.Tree.NewestTrace());
-        return new RecoveredState(loaded.Tree, loaded.Sessions, file.Last) { Reach = trailer.HasDigest ? trailer.DigestZxid : Zxid.Zero };
+        return new RecoveredState(loaded.Tree, loaded.Sessions, file.Last)
+        {
+            Reach = trailer.HasDigest ? trailer.DigestZxid : Zxid.Zero,
+
+            // The digest of a fuzzy snapshot describes a later tree.
+            LastDigestMatched = !trailer.HasDigest || trailer.DigestZxid != file.Last || (ulong)trailer.Digest == loaded.Tree.Digest,
+        };
     }
 
     private static LoadedTree LoadAhead(SnapshotFileReader reader, long records)
