@@ -166,7 +166,7 @@ public sealed class IntegrityScriptTests
         Assert.Contains(script.Notes, static note => note.Kind == PeerTraceKind.DigestsDisagree);
     }
 
-    /// <summary>The notification is that of a damaged voter, a leader that has lost its followers, an observer, or an empty voter.</summary>
+    /// <summary>The sender is a damaged voter, a leader that has lost its followers, an observer, or an empty voter.</summary>
     [Theory]
     [InlineData(1, PeerState.Looking, -1, 4, false)]
     [InlineData(1, PeerState.Leading, 0, 1, false)]

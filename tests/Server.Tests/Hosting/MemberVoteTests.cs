@@ -16,7 +16,8 @@ public sealed class MemberVoteTests
     private static readonly Zxid Last = Zxid.Create(3, 10);
     private static readonly EpochGaps Gaps = EpochGaps.None.With(Zxid.Zero, 3, time: 1000);
 
-    private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
+    private static StorageOptions Options =>
+        new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
 
     [Fact]
     public void A_rejected_history_gets_no_vote_wherever_the_power_fails()
@@ -39,7 +40,7 @@ public sealed class MemberVoteTests
         }
     }
 
-    /// <summary>Release 0.1.1 does not record a refusal, so the gaps are all that keeps such a history from being mixed with another.</summary>
+    /// <summary>Release 0.1.1 does not record a refusal, so only the gaps keep such a history from being mixed with another.</summary>
     [Fact]
     public void Without_a_recorded_refusal_the_history_keeps_its_vote_and_still_shows_a_fork()
     {

@@ -59,7 +59,7 @@ internal sealed partial class SimulatedServer
     /// <summary>While it is down, it gets an empty disk.</summary>
     public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = true });
 
-    /// <summary>While it is down, it gets an empty disk and may vote with it, as with <c>initialize</c> or <c>db.autocreate=yes</c>.</summary>
+    /// <summary>While it is down, it gets an empty disk and may vote with it, as with the file <c>initialize</c>.</summary>
     public void Initialize() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition());
 
     /// <summary>While it is down, its disk becomes what it was.</summary>

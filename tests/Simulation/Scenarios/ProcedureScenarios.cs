@@ -73,7 +73,7 @@ internal static class ProcedureScenarios
         Marks = ["started-without-files", "member-repaired"],
     };
 
-    /// <summary>Fails if a wrong tree and its copy outvote the correct one, or if the wrong digests in its log cost that one its vote.</summary>
+    /// <summary>Fails if a wrong tree and its copy outvote the correct one, or if their digests cost that one its vote.</summary>
     public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static stage =>
     {
         Operator user = new(stage);

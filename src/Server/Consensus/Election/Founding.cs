@@ -38,7 +38,7 @@ internal sealed class Founding(int timeout)
     public long? FindObstacle(in Vote vote) =>
         IsEmpty(vote) && _hasHistory.IndexOfValue(true) is >= 0 and var index ? _hasHistory.GetKeyAtIndex(index) : null;
 
-    /// <summary>The earliest time at which a vote can win, given the other voters that may be reachable.</summary>
-    public long EarliestEnd(in Vote vote, IEnumerable<long> reachable) =>
-        IsEmpty(vote) && !reachable.All(_hasHistory.ContainsKey) ? _silenceEndsAt ?? 0 : 0;
+    /// <summary>When a vote can win at the earliest, given the other voters that may be reachable. It speaks for its own candidate.</summary>
+    public long EarliestEnd(Vote vote, IEnumerable<long> reachable) =>
+        IsEmpty(vote) && reachable.Any(voter => voter != vote.Leader && !_hasHistory.ContainsKey(voter)) ? _silenceEndsAt ?? 0 : 0;
 }
