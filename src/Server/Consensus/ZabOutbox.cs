@@ -188,5 +188,6 @@ internal enum PeerTraceKind
     Diverged,
     QuarantineFull,
     DigestsDisagree,
+    HistoryElsewhere,
     WriteTooLarge,
 }
