@@ -17,6 +17,8 @@ public sealed class KerberosNameRulesTests
     [InlineData(@"RULE:[1:$1]s/(.+)/$1\$/", true, true, "pc@X", "pc$")]
     [InlineData(@"RULE:[1:$1@$0](.*@\QAD.COM\E$)s/@\QAD.COM\E$//", true, true, "bob@AD.COM", "bob")]
     [InlineData(@"RULE:[1:$1@$0](.*@\QAD.COM\E$)s/@.*//", true, true, "bob@ADXCOM", "bob@ADXCOM")]
+    [InlineData("RULE:[1:$1@$0]s/@(?=CORP).*//", true, true, "bob@CORP.COM", "bob")]
+    [InlineData(@"RULE:[1:$1]s/[^\p{L}\t]//g", true, true, "j\u00f6rg7@X", "j\u00f6rg")]
     [InlineData("RULE:[1:$1]s/(.*)/$10/", true, true, "bob@X", "bob0")]
     [InlineData(@"RULE:[1:$1]s/\W/_/g", true, true, "j\u00f6rg@X", "j_rg")]
     [InlineData("RULE:[1:$1]s/(?i)kafka/broker/", true, true, "KAFKA@X", "broker")]

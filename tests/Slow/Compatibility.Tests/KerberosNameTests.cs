@@ -27,7 +27,7 @@ public sealed class KerberosNameTests
     private static readonly string[] PatternParts =
     [
         .. """
-        a a b b k A 1 . . .* .+ - & ] } { ^ $ | | * * + + ? ? *? +? ?? *+ {2} {1,} {0,2} {,2} ( ( ( ) ) ) (?: (?i) (?= (?<n> (a) (a|b) (a*) (.) (ab|a)
+        a a b b k A 1 . . .* .+ - & ] } { ^ $ | | * * + + ? ? *? +? ?? *+ {2} {1,} {0,2} {,2} ( ( ( ) ) ) (?: (?i) (?= (?=a) (?!b) (?!.*a) (?<n> (a) (a|b) (a*) (.) (ab|a)
         (b|) (a?b) (.b) [ [ [^ ] [ab] [^a] [a-k] [A-b] [\w-.] [a-] []a] [^\W] [\s\d] [a-c-k] && [a-k-[b]] \d \D \w \W \s \S \b \A \z \Z \1 \. \- \\ \$
         \Q \E \Q.\E \Q]-\E \x61 \u0062 \t \p{L} \p{Lower} \h \_ \< \0141
         """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries),

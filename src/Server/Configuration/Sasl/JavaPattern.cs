@@ -130,10 +130,14 @@ internal sealed partial class JavaPattern
 
     private string ReadGroup()
     {
-        string opening = Skip("?:") ? "(?:" : "(";
+        string opening = Skip("?:") ? "(?:" : Skip("?=") ? "(?=" : Skip("?!") ? "(?!" : "(";
         string content = ReadAlternatives();
         if (!Skip(")"))
             throw Unsupported();
+
+        // Java can keep the captures of a lookahead that it has abandoned.
+        if (opening is "(?=" or "(?!")
+            return content.Contains('(', StringComparison.Ordinal) ? throw Unsupported() : $"{opening}{content})";
 
         // The dialects end a loop differently after an empty pass, and keep different captures from its earlier passes.
         string? quantifier = Take(Quantifier())?.Value;
@@ -167,7 +171,7 @@ internal sealed partial class JavaPattern
         return set.Append(']').ToString();
     }
 
-    /// <summary>In Java, these classes contain only ASCII characters.</summary>
+    /// <summary>In Java, the classes of digits, word characters and spaces contain only ASCII characters.</summary>
     private string? ReadPredefined() =>
         Skip(@"\d") ? "0-9"
         : Skip(@"\D") ? @"\u0000-/:-\uffff"
@@ -175,6 +179,7 @@ internal sealed partial class JavaPattern
         : Skip(@"\W") ? @"\u0000-/:-@\u005b-\u005e`{-\uffff"
         : Skip(@"\s") ? @"\t-\r\u0020"
         : Skip(@"\S") ? @"\u0000-\u0008\u000e-\u001f!-\uffff"
+        : Skip(@"\p{L}") ? @"\p{L}"
         : null;
 
     /// <summary>Within a set, Java has unions and intersections where .NET has subtraction.</summary>
@@ -182,6 +187,9 @@ internal sealed partial class JavaPattern
 
     private char ReadLiteral()
     {
+        if (Skip(@"\t"))
+            return '\t';
+
         Match literal = Take(Literal()) ?? throw Unsupported();
         return literal.Groups["code"] is { Success: true } code
             ? (char)int.Parse(code.ValueSpan, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)

@@ -39,10 +39,10 @@ internal static class FilePermissions
             UnixFileMode mode = File.GetUnixFileMode(model);
             int descriptor = (int)file.DangerousGetHandle();
 
-            // Only the superuser can give a file away. Another group must not get the access that was meant for the model's group.
+            // Only the superuser can give a file away. Another group gets only the access that everyone has.
             bool hasGroup = Posix.OwnerOf(model) is { } owner
                 && (Posix.ChangeOwner(descriptor, owner.User, owner.Group) == 0 || Posix.ChangeOwner(descriptor, Unchanged, owner.Group) == 0);
-            File.SetUnixFileMode(file, hasGroup ? mode : mode & ~Group);
+            File.SetUnixFileMode(file, hasGroup ? mode : (mode & ~Group) | (UnixFileMode)((int)(mode & Everyone) << 3));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
