@@ -1,6 +1,11 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Diagnostics;
 using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Threading;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -21,6 +26,20 @@ public sealed class ReplicationLagTests
         Assert.Equal(LinkCloseReason.TooSlow, slow.Link.Close);
         Assert.InRange(slow.Link.Output.Length, Lag, Lag + 100);
         Assert.Equal(Commit(leader, fast), leader.Core.LastCommitted);
+    }
+
+    [Fact]
+    public void Dropping_a_follower_that_lags_logs_a_warning()
+    {
+        (CoreScript leader, ScriptLink fast, ScriptLink slow) = Leader();
+        slow.Link.Unsent = 2 * Lag;
+        Commit(leader, fast);
+
+        FakeLogger logger = new();
+        new ServerLog(logger, new MonotonicClock(new FakeTimeProvider(), true)).Trace(leader.Notes);
+        FakeLogRecord warning = Assert.Single(logger.Collector.GetSnapshot(), static record => record.Level == LogLevel.Warning);
+        Assert.Equal(726, warning.Id.Id);
+        Assert.StartsWith("Disconnected server 2, which is too slow: it lags by", warning.Message, StringComparison.Ordinal);
     }
 
     [Fact]
