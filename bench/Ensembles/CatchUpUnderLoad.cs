@@ -96,22 +96,34 @@ internal static class CatchUpUnderLoad
         long readBefore = ProcessUsage.BytesReadBy(leader.Id);
         long startedAt = Stopwatch.GetTimestamp();
         follower.Relaunch();
-        Task<TimeSpan> serving = Task.Run(() =>
+        using ManualResetEventSlim served = new();
+        void AwaitFollower()
         {
-            follower.AwaitSession();
-            return Stopwatch.GetElapsedTime(startedAt);
-        });
-        for (long count = 1; !serving.IsCompleted; count++)
-        {
-            long sentAt = Stopwatch.GetTimestamp();
-            session.Set(Key, value);
-            session.Finish();
-            outcome.WriteMilliseconds.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
-            if (TimeSpan.FromSeconds((double)count / perSecond) - Stopwatch.GetElapsedTime(startedAt) is { Ticks: > 0 } early)
-                Thread.Sleep(early);
+            try
+            {
+                follower.AwaitSession();
+                outcome.Seconds.Add(Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
+            }
+            finally
+            {
+                served.Set();
+            }
         }
 
-        outcome.Seconds.Add(serving.GetAwaiter().GetResult().TotalSeconds);
+        void Write()
+        {
+            for (long count = 1; !served.IsSet; count++)
+            {
+                long sentAt = Stopwatch.GetTimestamp();
+                session.Set(Key, value);
+                session.Finish();
+                outcome.WriteMilliseconds.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
+                if (TimeSpan.FromSeconds((double)count / perSecond) - Stopwatch.GetElapsedTime(startedAt) is { Ticks: > 0 } early)
+                    Thread.Sleep(early);
+            }
+        }
+
+        Parallel.Invoke(Write, AwaitFollower);
         outcome.MegabytesRead.Add((ProcessUsage.BytesReadBy(leader.Id) - readBefore) / 1e6);
         ensemble.AwaitFollower(follower);
     }

@@ -188,7 +188,7 @@ public sealed class WholeChangeTests : HostFixture
         Assert.Contains(" levels", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
-    private Task WriteKeysAsync() => Task.WhenAll(Keys.Select(key => Writer.CreateOrSetAsync($"/config/{key}", "1").AsTask()));
+    private async Task WriteKeysAsync() => await Task.WhenAll(Keys.Select(key => Writer.CreateOrSetAsync($"/config/{key}", "1").AsTask()));
 
     /// <summary>Builds other sources and hides their providers, as a placeholder resolver does.</summary>
     private sealed class Wrapper(IConfigurationSource[] sources) : IConfigurationSource

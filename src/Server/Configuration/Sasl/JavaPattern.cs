@@ -91,7 +91,7 @@ internal sealed partial class JavaPattern
         }
         catch (RegexParseException e)
         {
-            throw new FormatException($"its regular expression is invalid ({e.Error})");
+            throw new FormatException($"its regular expression is invalid ({e.Error})", e);
         }
     }
 

@@ -22,8 +22,8 @@ internal sealed class TlsMaterial
         _certificate = certificate;
         _roots = roots;
         X509Certificate2[] chain = [certificate.TargetCertificate, .. certificate.IntermediateCertificates];
-        NotBefore = chain.Max(static one => one.NotBefore.ToUniversalTime());
-        NotAfter = chain.Min(static one => one.NotAfter.ToUniversalTime());
+        NotBefore = chain.Max(static one => new DateTimeOffset(one.NotBefore.ToUniversalTime()));
+        NotAfter = chain.Min(static one => new DateTimeOffset(one.NotAfter.ToUniversalTime()));
     }
 
     /// <summary>When the server's certificate and all intermediate certificates that it sends are valid for the first time.</summary>

@@ -54,17 +54,16 @@ public sealed class EveryFrameTests
         {
             foreach (FrameDirection direction in (FrameDirection[])[FrameDirection.ToServer, FrameDirection.ToClient])
             {
-                Task met = await OnceAsync(
-                    contention, server, observer, (proxy, client) => fault(server, proxy, client, direction, frame), $"{direction} {frame}");
-                if (frame <= CertainFrames)
-                    await met.WaitAsync(Hang.Limit);
+                await OnceAsync(
+                    frame <= CertainFrames, contention, server, observer, (proxy, client) => fault(server, proxy, client, direction, frame),
+                    $"{direction} {frame}");
             }
         }
     }
 
-    /// <summary>Runs one acquisition, and returns the task that completes when the fault has happened.</summary>
-    private static async Task<Task> OnceAsync(
-        Contention contention, EmbeddedServer server, CoordinationClient observer, Func<FaultProxy, CoordinationClient, Task> fault, string where)
+    /// <summary>Runs one acquisition with a fault, which may be required to happen.</summary>
+    private static async Task OnceAsync(
+        bool mustHappen, Contention contention, EmbeddedServer server, CoordinationClient observer, Func<FaultProxy, CoordinationClient, Task> fault, string where)
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var rivals = CoordinationClient.Create(server.ConnectionString);
@@ -96,6 +95,7 @@ public sealed class EveryFrameTests
 
         foreach (string queue in contention.Queues)
             await RecipeWorld.UntilChildrenAsync(observer, queue, 0);
-        return met;
+        if (mustHappen)
+            await met.WaitAsync(Hang.Limit);
     }
 }
