@@ -38,7 +38,7 @@ public sealed class TreeReserveTests
         Assert.NotNull(_server.Replica.State.Tree.Find("/locks/b"));
     }
 
-    /// <summary>A client that keeps creating znodes with their parents leaves containers that nothing deletes.</summary>
+    /// <summary>A client that keeps creating znodes with their parents leaves containers that never get a child.</summary>
     [Fact]
     public void A_session_that_keeps_trying_leaves_room_for_the_others()
     {
@@ -71,6 +71,40 @@ public sealed class TreeReserveTests
         for (int i = 0; i < 20; i++)
             TakeShare(_server.Connect(), $"/{i}-");
         Assert.InRange(TreeBytes, Limit + Reserve - 200, Limit + Reserve);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(int.MaxValue)]
+    public void Successive_sessions_cannot_keep_the_reserve_with_containers_that_never_get_a_child(long maxNeverUsed)
+    {
+        ReplicaDriver server = new(_server.Options with { ContainerMaxNeverUsedMilliseconds = maxNeverUsed }, _server.Recover());
+        for (int i = 0; i < 20; i++)
+        {
+            TestClient filler = server.Connect();
+            TakeShare(filler, $"/{i}-");
+            Assert.NotEqual(ErrorCode.Ok, filler.Create($"/{i}-10/data").Error);
+        }
+
+        Assert.Equal(ErrorCode.NotReadOnly, server.Connect().Create("/lock", new byte[100], CreateMode.Ephemeral).Error);
+        server.Advance(server.Options.ContainerCheckIntervalMilliseconds + 1);
+
+        Assert.Equal(Limit, server.Replica.State.Tree.MemoryBytes);
+        Assert.Equal(ErrorCode.Ok, server.Connect().Create("/lock", new byte[100], CreateMode.Ephemeral).Error);
+    }
+
+    [Fact]
+    public void A_container_without_a_child_stays_while_it_is_new_or_the_tree_is_within_its_limit()
+    {
+        int interval = _server.Options.ContainerCheckIntervalMilliseconds;
+        _server.Advance(interval - 1);
+        Assert.Equal(ErrorCode.Ok, CreateContainer(_server.Connect(), "/locks"));
+        _server.Advance(2);
+        Assert.NotNull(_server.Replica.State.Tree.Find("/locks"));
+
+        Assert.Equal(ErrorCode.Ok, _server.Connect().Delete("/rest").Error);
+        _server.Advance(2 * interval);
+        Assert.NotNull(_server.Replica.State.Tree.Find("/locks"));
     }
 
     private static ErrorCode CreateContainer(TestClient client, string path) =>

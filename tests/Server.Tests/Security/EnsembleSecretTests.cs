@@ -5,6 +5,8 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
@@ -65,6 +67,44 @@ public sealed class EnsembleSecretTests : IDisposable
         Assert.Equal(before.Session.SessionId, await AttachAsync(server, before.Session.SessionId, before.Session.Password!));
         Assert.Equal(0, await AttachAsync(server, after.Session.SessionId, SessionPassword.For(after.Session.SessionId)));
         Assert.Equal(0, await AttachAsync(server, after.Session.SessionId, after.Session.Password!));
+    }
+
+    [Fact]
+    public async Task The_advice_for_a_damaged_note_keeps_the_sessions_protected()
+    {
+        await using EmbeddedServer server = await StartAsync(null);
+        using RawClient client = await ConnectAsync(server);
+        long id = client.Session.SessionId;
+        await server.StopAsync(TestContext.Current.CancellationToken);
+
+        File.WriteAllText(_directory.Combine("session-passwords"), "damaged");
+        ServerConfigurationException refusal = await Assert.ThrowsAsync<ServerConfigurationException>(async () => await StartAsync(null));
+        File.WriteAllText(_directory.Combine("session-passwords"), "0\n");
+        await server.RestartAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(0, await AttachAsync(server, id, SessionPassword.For(id)));
+        Assert.Equal(id, await AttachAsync(server, id, client.Session.Password!));
+        Assert.Contains("Write 0", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_note_causes_one_warning_if_it_exposes_a_session(bool isLive)
+    {
+        using FakeLoggerProvider logs = new();
+        using LoggerFactory factory = new([logs]);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(
+            new EmbeddedServerOptions { DataDirectory = _directory.Path, LoggerFactory = factory }, TestContext.Current.CancellationToken);
+        using RawClient client = await ConnectAsync(server);
+        if (!isLive)
+            await client.CallAsync(OpCode.CloseSession, default(EmptyRecord));
+
+        File.Delete(_directory.Combine("session-passwords"));
+        await RestartAsync(server);
+        await RestartAsync(server);
+
+        Assert.Equal(isLive ? 1 : 0, logs.Collector.GetSnapshot().Count(static record => record is { Id.Id: 763, Level: LogLevel.Warning }));
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Replication;
 using Coordination.Server.Sessions;
+using Coordination.Server.Tests.Replication.Ensemble;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Sessions;
@@ -91,6 +92,25 @@ public sealed class SessionPasswordTests
 
         Assert.False(keyed.Matches(own, SessionPassword.For(own)));
         Assert.True(keyed.Matches(apache, SessionPassword.For(apache)));
+    }
+
+    [Fact]
+    public void A_member_that_rejects_Apaches_password_reports_expiry_only_after_the_session_has_ended()
+    {
+        ScriptedEnsemble world = new(options: static options => options with
+        {
+            Passwords = options.ServerId == 3 ? new SessionPasswords(Secret, 0) { AreShared = true } : SessionPasswords.AsApache,
+        });
+        TestClient owner = world[1].Connect(timeout: 2000);
+        world.Settle();
+
+        TestClient moved = world[3].Accept();
+        moved.SendConnect(new ConnectRequest(0, 0, 2000, owner.SessionId, owner.Handshake.Password, false));
+        Assert.Equal((CloseReason.HandshakeRefused, 0), (moved.Closed, moved.Waiting));
+        Assert.Equal(ErrorCode.Ok, owner.Create("/still-open").Error);
+
+        world.Pass(3000);
+        Assert.Equal(0, world[3].Reattach(owner).SessionId);
     }
 
     [Fact]

@@ -46,23 +46,25 @@ public sealed class EnsembleIdentityTests
     [InlineData(Old, $"ensemble={Old}", "x", "")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other}")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other} zxid=500000001")]
-    [InlineData(New, "x")]
     public void The_leader_replaces_a_clients_value_with_the_identity(string expected, params string[] values)
     {
         ScriptedEnsemble world = Start(values);
         AssertIdentity(world, expected, values.Length + 1);
-        Assert.Contains(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityRecovered);
+        Assert.Equal(values.Length, Assert.Single(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityRecovered).Id);
 
         world.Crash(world.Leader);
         AssertIdentity(world, expected, values.Length + 1);
     }
 
-    [Fact]
-    public void No_new_identity_replaces_one_that_a_stopped_member_may_still_have()
+    [Theory]
+    [InlineData("x")]
+    [InlineData("x", "y")]
+    public void A_clients_value_stays_if_no_identity_is_known_to_have_been_there(params string[] values)
     {
-        ScriptedEnsemble world = Start("x", "y");
+        ScriptedEnsemble world = Start(values);
 
-        Assert.Equal(2, world.Leader.Connect().Stat(Path).Version);
+        GetDataResponse znode = world.Leader.Connect().GetData(Path).Read<GetDataResponse>();
+        Assert.Equal((values[^1], values.Length), (Encoding.ASCII.GetString(znode.Data!), znode.Stat.Version));
         Assert.Contains(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityLost);
     }
 

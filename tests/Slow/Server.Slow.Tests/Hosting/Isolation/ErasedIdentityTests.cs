@@ -7,6 +7,7 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 public sealed class ErasedIdentityTests
 {
     private const int Recovered = 760;
+    private const int NoIdentity = 761;
 
     /// <summary>One member is down while the identity is erased, so a new identity would lock it out.</summary>
     [Theory]
@@ -40,7 +41,7 @@ public sealed class ErasedIdentityTests
         }
 
         await run.ServeAsync(run[1], run[2]);
-        await run.WarningAsync(Recovered, run[1], run[2]);
+        Assert.Matches("transaction 0x[0-9a-f]{9}", await run.WarningAsync(Recovered, run[1], run[2]));
         await run.ServeAllAsync();
         Assert.Equal(ErrorCode.BadArguments, await EraseAsync(run[3]));
         Assert.Equal(identity, await run.IdentityAsync(run.All));
@@ -49,6 +50,22 @@ public sealed class ErasedIdentityTests
         run[3].Kind = older;
         await run.ServeAllAsync();
         await run.HaveAllWritesAsync(run.All);
+    }
+
+    [Fact]
+    public async Task An_upgrade_keeps_the_value_of_an_ensemble_that_never_had_an_identity()
+    {
+        await using IsolationRun run = new(new() { Kinds = [MemberKind.Released, MemberKind.Released, MemberKind.Released] });
+        await run.ServeAsync(run[1], run[2]);
+        Assert.Equal(ErrorCode.Ok, await EraseAsync(run[1]));
+        await IsolationRun.StopAsync(run[2], run[1]);
+
+        run[1].Kind = run[2].Kind = MemberKind.Own;
+        ProgramMember leader = await run.ServeAsync(run[1], run[2]);
+        using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
+        RawReply reply = await client.CallAsync(OpCode.GetData, new GetDataRequest("/zookeeper", false));
+        Assert.Equal("x"u8.ToArray(), reply.As<GetDataResponse>().Data);
+        Assert.DoesNotMatch("restore|no longer", await run.WarningAsync(NoIdentity, leader));
     }
 
     private static async Task<ErrorCode> EraseAsync(ProgramMember member)

@@ -7,6 +7,8 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 /// <summary>Members get the secret at different times, and accept Apache's password only for sessions that were opened without it.</summary>
 public sealed class SessionSecretTests
 {
+    private const int OlderSessionsExposed = 763;
+
     [Fact]
     public async Task An_ensemble_that_has_always_had_a_secret_never_accepts_Apaches_password()
     {
@@ -59,6 +61,27 @@ public sealed class SessionSecretTests
         await AssertResumesAsync(run, [session]);
     }
 
+    [Fact]
+    public async Task A_session_from_before_the_secret_survives_an_attempt_on_a_new_member()
+    {
+        await using IsolationRun run = new();
+        await run.ServeAsync(run[1], run[2]);
+        ConnectResponse session = await OpenAsync(run[1]);
+        await IsolationRun.StopAsync(run[2], run[1]);
+        Array.ForEach(run.All, GiveSecret);
+        await run.ServeAsync(run[1], run[2]);
+        await run.ServeAllAsync();
+
+        await Assert.ThrowsAsync<IOException>(() => OpenAsync(run[3], session.SessionId, session.Password));
+
+        // An older member answers with the keyed password, which the new member accepts.
+        ConnectResponse resumed = await OpenAsync(run[1], session.SessionId, session.Password);
+        Assert.Equal(session.SessionId, resumed.SessionId);
+        await AssertResumesAsync(run, [resumed]);
+        await run.WarningAsync(OlderSessionsExposed, run[1]);
+        Assert.False(IsolationRun.HasLogged(run[3], OlderSessionsExposed));
+    }
+
     private static void GiveSecret(ProgramMember member)
     {
         string file = Path.Combine(member.DataDirectory, "..", "secret");
@@ -86,10 +109,12 @@ public sealed class SessionSecretTests
 
     private static async Task AssertProtectedAsync(IsolationRun run, ConnectResponse[] sessions)
     {
+        // This also makes sure that every member has applied the sessions.
+        await AssertResumesAsync(run, sessions);
         foreach (long id in sessions.Select(static session => session.SessionId))
         {
             foreach (ProgramMember member in run.All)
-                Assert.Equal((member.Id, 0L), (member.Id, (await OpenAsync(member, id, SessionPassword.For(id))).SessionId));
+                await Assert.ThrowsAsync<IOException>(() => OpenAsync(member, id, SessionPassword.For(id)));
         }
 
         await AssertResumesAsync(run, sessions);
