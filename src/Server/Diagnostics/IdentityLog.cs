@@ -6,12 +6,11 @@ namespace Coordination.Server.Diagnostics;
 internal static partial class IdentityLog
 {
     [LoggerMessage(760, LogLevel.Warning,
-        "A client has set the value of /zookeeper, which is reserved for the ensemble's identity. Writing the identity there")]
-    public static partial void LogIdentityRecovered(ILogger logger);
+        "A client overwrote the ensemble's identity in /zookeeper. Replacing its value, from transaction 0x{Zxid:x}, with the identity")]
+    public static partial void LogIdentityRecovered(ILogger logger, long zxid);
 
     [LoggerMessage(761, LogLevel.Warning,
-        "The ensemble has no identity, so members with foreign data are not kept out. A client has set the value of /zookeeper, and this "
-        + "member's files no longer contain the earlier value. Transfer leadership to each other member, or restore the ensemble from a "
-        + "new backup. See docs/repair.md")]
-    public static partial void LogIdentityLost(ILogger logger);
+        "The ensemble has no identity, so members with foreign data are not kept out. The identity belongs in /zookeeper, but a client "
+        + "set that znode in transaction 0x{Zxid:x}. The client's value is kept. See docs/repair.md")]
+    public static partial void LogIdentityLost(ILogger logger, long zxid);
 }

@@ -212,6 +212,14 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 
     public void Recovered(string text) => LogRecovery(logger, text);
 
+    [LoggerMessage(763, LogLevel.Warning,
+        "Sessions that opened before this start can be resumed with a guessable password, because '{DataDirectory}' has data but had no "
+        + "file session-passwords. This is expected if the secret is new. Otherwise write 0 to that file and restart the server. See "
+        + "docs/security.md")]
+    private static partial void LogOlderSessionsExposed(ILogger logger, string dataDirectory);
+
+    public void OlderSessionsExposed(string dataDirectory) => LogOlderSessionsExposed(logger, dataDirectory);
+
     public void Configuration(string text) => LogConfiguration(logger, text);
 
     /// <summary>The categories that are traced at the Debug level.</summary>
@@ -240,10 +248,10 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
                         LogTrace(logger, fact.Kind, fact.Id, fact.Detail);
                     break;
                 case TraceKind.IdentityRecovered:
-                    IdentityLog.LogIdentityRecovered(logger);
+                    IdentityLog.LogIdentityRecovered(logger, fact.Id);
                     break;
                 case TraceKind.IdentityLost:
-                    IdentityLog.LogIdentityLost(logger);
+                    IdentityLog.LogIdentityLost(logger, fact.Id);
                     break;
                 case TraceKind.ServiceChanged:
                     LogService(logger, fact.Detail);

@@ -32,17 +32,15 @@ internal static class EnsembleIdentity
     /// first value for a restore.
     /// </summary>
     /// <param name="former">The identity that was overwritten, or <see cref="Guid.Empty"/> if this member does not know one.</param>
-    /// <param name="unused">A new identity.</param>
     /// <param name="pending">The leader's tree.</param>
-    /// <returns>Null if an unknown identity may have existed. A new one would lock out the members that still have it.</returns>
-    public static TransactionRecord? TryRecover(Guid former, Guid unused, PendingChanges pending)
-    {
-        ZnodeView znode = pending.Find(Path);
-        if (!znode.Exists || (former == Guid.Empty && znode.Stat.Version != ChosenVersion))
-            return null;
-
-        return Set(IdentityZnode.LaterValue(former == Guid.Empty ? unused : former, pending.Zxid), znode.Stat.Version + 1, pending);
-    }
+    /// <returns>
+    /// Null if no identity is known to have been there. The value is then the user's data, and a new identity would also lock out any member
+    /// that still has an earlier one.
+    /// </returns>
+    public static TransactionRecord? TryRecover(Guid former, PendingChanges pending) =>
+        former != Guid.Empty && pending.Find(Path) is { Exists: true, Stat.Version: > ChosenVersion and var version }
+            ? Set(IdentityZnode.LaterValue(former, pending.Zxid), version + 1, pending)
+            : null;
 
     /// <summary>The transaction that gives a restored tree a new identity, whatever the znode held before.</summary>
     public static TransactionRecord Replace(Guid id) =>

@@ -69,10 +69,10 @@ internal enum TraceKind
     /// <summary>A transaction's digest differs from the tree's, so this member's tree or the leader's is damaged.</summary>
     DigestMismatch,
 
-    /// <summary>The leader has replaced a client's value in <c>/zookeeper</c> with the ensemble's identity.</summary>
+    /// <summary>The leader has replaced a client's value in <c>/zookeeper</c> with the identity. The id is that value's zxid.</summary>
     IdentityRecovered,
 
-    /// <summary>A client has written to <c>/zookeeper</c>, and the leader does not know the identity that it held.</summary>
+    /// <summary><c>/zookeeper</c> has a client's value, and the leader knows no earlier identity. The id is that value's zxid.</summary>
     IdentityLost,
 
     /// <summary>The server has started or stopped serving clients.</summary>

@@ -28,7 +28,7 @@ internal sealed class SessionPasswords
     /// <summary>Keyed passwords.</summary>
     /// <param name="secret">The secret.</param>
     /// <param name="keyedFrom">The first session opened with the secret. Older sessions may also use the Apache password that their clients
-    /// got.</param>
+    /// got. 0 if no session is older.</param>
     public SessionPasswords(byte[] secret, long keyedFrom)
     {
         _secret = secret;
@@ -70,7 +70,7 @@ internal sealed class SessionPasswords
         if (sessionId != 0 && CryptographicOperations.FixedTimeEquals(expected, password))
             return true;
 
-        return IsOlder(sessionId) && SessionPassword.Matches(sessionId, password);
+        return KeyedFrom != 0 && IsOlder(sessionId) && SessionPassword.Matches(sessionId, password);
     }
 
     /// <summary>

@@ -17,7 +17,7 @@ public sealed partial class CoordinationServerOptions
     public int ContainersPerMinute { get; set; } = int.MaxValue;
 
     /// <summary>How long a container that has never had a child is kept (<c>znode.container.maxNeverUsedIntervalMs</c>).</summary>
-    /// <value>Up to 24 days, or zero to keep it forever. Default: zero.</value>
+    /// <value>Up to 24 days, or zero to keep it unless the tree is above its memory limit. Default: zero.</value>
     public TimeSpan ContainerMaxNeverUsed { get; set; }
 
     /// <summary>Whether clients can create TTL znodes (<c>extendedTypesEnabled</c>). Existing TTL znodes expire regardless.</summary>

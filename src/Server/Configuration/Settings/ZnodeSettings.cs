@@ -11,7 +11,7 @@ internal static class ZnodeSettings
         Setting.Number("znode.container.maxPerMinute", "znodes", (1, int.MaxValue), o => o.ContainersPerMinute, (o, v) => o.ContainersPerMinute = (int)v,
             "The maximum number of empty containers and expired TTL znodes deleted per minute. The default means no limit."),
         Setting.Milliseconds("znode.container.maxNeverUsedIntervalMs", (0, int.MaxValue), o => o.ContainerMaxNeverUsed, (o, v) => o.ContainerMaxNeverUsed = v,
-            "How long a container that has never had a child is kept. 0 means forever."),
+            "How long a container that has never had a child is kept. 0 means forever, unless the tree is above its memory limit."),
         Setting.Switch("extendedTypesEnabled", o => o.ExtendedTypes, (o, v) => o.ExtendedTypes = v,
             "Whether clients can create TTL znodes. Existing TTL znodes expire regardless."),
         Setting.Switch("enforceQuota", o => o.EnforceQuota, (o, v) => o.EnforceQuota = v,

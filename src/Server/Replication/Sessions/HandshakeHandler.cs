@@ -103,7 +103,7 @@ internal sealed class HandshakeHandler(
     {
         if (!CheckPassword(id, password))
         {
-            pending.Reject(link, id);
+            RejectPassword(link, id, password);
             return;
         }
 
@@ -140,6 +140,23 @@ internal sealed class HandshakeHandler(
         if ((matches || !context.Options.Passwords.AreKeyed) && connections.TryGet(id, out ClientLink? previous))
             connections.Close(previous, CloseReason.SessionMovedHere);
         return matches;
+    }
+
+    /// <summary>
+    /// A member that is newer than the secret cannot tell which sessions are older, but another member may accept Apache's password. While
+    /// the session is live, the connection is closed without a reply, so that the client tries that member instead of giving up.
+    /// </summary>
+    private void RejectPassword(ClientLink link, long id, byte[]? password)
+    {
+        if (context.Ensemble is not null && SessionPassword.Matches(id, password) && applied.TryGetLiveSession(id, out _))
+        {
+            connections.Close(link, CloseReason.HandshakeRefused, TraceKind.SessionRefused,
+                $"this member does not accept a password without the secret for session 0x{id:x}");
+        }
+        else
+        {
+            pending.Reject(link, id);
+        }
     }
 
     /// <summary>Leader or standalone server: resumes a live global session.</summary>

@@ -5,8 +5,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Periodically finds znodes to delete. A container is due when its last child is gone or, if configured, when it has waited too long
-/// for its first. A TTL znode is due when it has no children and was not modified within its TTL.
+/// Periodically finds znodes to delete. A container is due when its last child is gone, or when it has waited too long for its
+/// first. A TTL znode is due when it has no children and was not modified within its TTL.
 /// </summary>
 /// <remarks>
 /// With a limit per minute, deletions follow an even pace. Without one they are immediate, and a scan also starts when many containers
@@ -43,6 +43,18 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         if (_due.Count > 0)
             return Math.Min(NextTake, _nextLook);
         return HasGrown(tree) ? Math.Min(now, _nextLook) : _nextLook;
+    }
+
+    /// <summary>
+    /// How long a container may wait for its first child, in milliseconds; 0 for no limit. A full tree accepts a container and then rejects
+    /// its persistent child, so such containers would use up the reserve if they stayed.
+    /// </summary>
+    public long MaxNeverUsed(DataTree tree)
+    {
+        long configured = options.ContainerMaxNeverUsedMilliseconds;
+        return tree.MemoryBytes > options.MaxTreeBytes
+            ? Math.Min(configured > 0 ? configured : long.MaxValue, options.ContainerCheckIntervalMilliseconds)
+            : configured;
     }
 
     public void Start(long now)
@@ -102,7 +114,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
                 return;
             }
 
-            if (znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, options.ContainerMaxNeverUsedMilliseconds))
+            if (znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, MaxNeverUsed(tree)))
                 _due.Enqueue(znode.Path);
             else if (znode.Stat.EphemeralOwner == ZnodeOwner.Container)
                 _keptContainers++;

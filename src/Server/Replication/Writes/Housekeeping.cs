@@ -45,8 +45,9 @@ internal sealed class Housekeeping(
         }
         else if (!EnsembleIdentity.Read(applied.State.Tree, applied.LastProcessed).IsKnown)
         {
-            TransactionRecord? record = EnsembleIdentity.TryRecover(context.Ensemble!.Guard.Identity.Id, id, pending);
-            context.Trace(record is null ? TraceKind.IdentityLost : TraceKind.IdentityRecovered, context.OwnSid, "");
+            long writtenAt = applied.State.Tree.Find(IdentityZnode.Path)?.Stat.Mzxid ?? 0;
+            TransactionRecord? record = EnsembleIdentity.TryRecover(context.Ensemble!.Guard.Identity.Id, pending);
+            context.Trace(record is null ? TraceKind.IdentityLost : TraceKind.IdentityRecovered, writtenAt, "");
             if (record is not null)
                 proposer.Propose(record);
         }
@@ -119,7 +120,7 @@ internal sealed class Housekeeping(
 
     private void Reap(string path)
     {
-        TransactionRecord record = DeleteOperation.PrepareReaping(path, proposer.Begin(), context.Options.ContainerMaxNeverUsedMilliseconds);
+        TransactionRecord record = DeleteOperation.PrepareReaping(path, proposer.Begin(), _reaper.MaxNeverUsed(applied.State.Tree));
         proposer.Propose(record);
         if (record is DeleteTransaction)
             context.Trace(TraceKind.ContainerReaped, 0, path);

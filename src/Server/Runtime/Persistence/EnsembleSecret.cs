@@ -111,7 +111,7 @@ internal static class EnsembleSecret
             return long.TryParse(File.ReadAllText(note).AsSpan().Trim(), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long since)
                 ? since
                 : throw new ServerConfigurationException(
-                    $"'{note}' is damaged. Delete it, but only if no session is older than the secret");
+                    $"'{note}' is damaged. Write 0 to it. Sessions from before the secret may then be unable to resume on this server");
         }
 
         long first = firstSession();

@@ -32,7 +32,7 @@ internal static class ReplicaRecovery
             log.Recovered(WrongDigest);
 
         ReplicaOptions settings = OptionsOf(options, clock);
-        Replica replica = new(settings with { Passwords = EnsembleSecret.Open(options, () => FirstSession(settings, state)) }, state);
+        Replica replica = new(settings with { Passwords = EnsembleSecret.Open(options, () => FirstSession(settings, state, options, log)) }, state);
         if (found.Snapshot is null)
         {
             long begun = Stopwatch.GetTimestamp();
@@ -67,7 +67,7 @@ internal static class ReplicaRecovery
             log.Recovered(WrongDigest);
 
         ReplicaOptions settings = OptionsOf(options, clock) with { ServerId = (byte)consensus.Sid, NewEnsembleId = Guid.NewGuid() };
-        SessionPasswords passwords = EnsembleSecret.Open(options, () => FirstSession(settings, found.State));
+        SessionPasswords passwords = EnsembleSecret.Open(options, () => FirstSession(settings, found.State, options, log));
         settings = settings with { Passwords = passwords, SessionIdsFollowClock = passwords.AreKeyed && !clock.IsGiven };
         OverwrittenIdentity.Find(files.Disk, files.Storage, found.State);
         EnsembleMembership membership = membershipOf(found);
@@ -110,11 +110,15 @@ internal static class ReplicaRecovery
             + "missing: restore them from a backup. " + RepairAdvice.StandaloneOnly);
     }
 
-    private static long FirstSession(ReplicaOptions settings, RecoveredState state)
+    private static long FirstSession(ReplicaOptions settings, RecoveredState state, CoordinationServerOptions options, ServerLog log)
     {
         // This server has never seen a session without the secret. Its start time would expose those that other members opened before it.
         if (state.LastZxid.Value == 0 || RestoreHold.Find(state.Sessions) is not null)
             return SessionIds.First(settings.ServerId, SessionPasswords.AlwaysKeyedMilliseconds);
+
+        // A member does not know yet which sessions the others opened while it was down.
+        if (state.Sessions.Count > 0 || options.Ensemble.Members is not null)
+            log.OlderSessionsExposed(options.DataDirectory);
 
         SessionIds ids = new(settings.ServerId, settings.SessionIdSeedMilliseconds);
         foreach (Session session in state.Sessions.Ordered())
