@@ -34,8 +34,8 @@ internal static class EnsembleIdentity
     /// <param name="former">The identity that was overwritten, or <see cref="Guid.Empty"/> if this member does not know one.</param>
     /// <param name="pending">The leader's tree.</param>
     /// <returns>
-    /// Null if no identity is known to have been there. The value is then the user's data, and a new identity would also lock out any member
-    /// that still has an earlier one.
+    /// Null if no identity is known to have been there. The value is then the user's data, and a new identity would also lock out any
+    /// member that still has an earlier one.
     /// </returns>
     public static TransactionRecord? TryRecover(Guid former, PendingChanges pending) =>
         former != Guid.Empty && pending.Find(Path) is { Exists: true, Stat.Version: > ChosenVersion and var version }

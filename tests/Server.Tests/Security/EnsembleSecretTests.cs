@@ -104,7 +104,8 @@ public sealed class EnsembleSecretTests : IDisposable
         await RestartAsync(server);
         await RestartAsync(server);
 
-        Assert.Equal(isLive ? 1 : 0, logs.Collector.GetSnapshot().Count(static record => record is { Id.Id: 763, Level: LogLevel.Warning }));
+        Assert.Equal(
+            isLive ? 1 : 0, logs.Collector.GetSnapshot().Count(static record => record is { Id.Id: 763, Level: LogLevel.Warning }));
     }
 
     [Theory]

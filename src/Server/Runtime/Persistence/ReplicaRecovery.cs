@@ -32,7 +32,8 @@ internal static class ReplicaRecovery
             log.Recovered(WrongDigest);
 
         ReplicaOptions settings = OptionsOf(options, clock);
-        Replica replica = new(settings with { Passwords = EnsembleSecret.Open(options, () => FirstSession(settings, state, options, log)) }, state);
+        Replica replica = new(
+            settings with { Passwords = EnsembleSecret.Open(options, () => FirstSession(settings, state, options, log)) }, state);
         if (found.Snapshot is null)
         {
             long begun = Stopwatch.GetTimestamp();
