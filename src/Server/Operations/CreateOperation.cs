@@ -67,7 +67,7 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         if (pending.Room.TakeChange(path, request.Data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
 
-        bool isTemporary = type == OpCode.CreateContainer || IsEphemeral(type, mode);
+        bool isTemporary = (type == OpCode.CreateContainer && request.Data is not { Length: > 0 }) || IsEphemeral(type, mode);
         if (!pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl, isTemporary ? caller.SessionId : null))
             return new ErrorTransaction(GrowthGuard.Refusal);
 

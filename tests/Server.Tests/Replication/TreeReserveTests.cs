@@ -107,6 +107,20 @@ public sealed class TreeReserveTests
         Assert.NotNull(_server.Replica.State.Tree.Find("/locks"));
     }
 
+    [Fact]
+    public void A_container_with_data_gets_no_reserve_and_is_not_deleted_to_free_it()
+    {
+        ReplicaDriver roomy = new();
+        CreateRequest request = new("/kept", [1], Acl.Open, CreateMode.Container);
+        Assert.Equal(ErrorCode.Ok, roomy.Connect().Error(OpCode.CreateContainer, request));
+        ReplicaDriver full = new(_server.Options with { MaxTreeBytes = 1 }, roomy.Recover());
+
+        full.Advance(2 * full.Options.ContainerCheckIntervalMilliseconds);
+
+        Assert.NotNull(full.Replica.State.Tree.Find("/kept"));
+        Assert.Equal(ErrorCode.NotReadOnly, _client.Error(OpCode.CreateContainer, request));
+    }
+
     private static ErrorCode CreateContainer(TestClient client, string path) =>
         client.Error(OpCode.CreateContainer, new CreateRequest(path, [], Acl.Open, CreateMode.Container));
 

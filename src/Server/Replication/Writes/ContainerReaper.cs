@@ -47,12 +47,12 @@ internal sealed class ContainerReaper(ReplicaOptions options)
 
     /// <summary>
     /// How long a container may wait for its first child, in milliseconds; 0 for no limit. A full tree accepts a container and then rejects
-    /// its persistent child, so such containers would use up the reserve if they stayed.
+    /// its persistent child, so such containers would use up the reserve if they stayed. One with data is never deleted for that.
     /// </summary>
-    public long MaxNeverUsed(DataTree tree)
+    public long MaxNeverUsed(DataTree tree, bool hasData)
     {
         long configured = options.ContainerMaxNeverUsedMilliseconds;
-        return tree.MemoryBytes > options.MaxTreeBytes
+        return !hasData && tree.MemoryBytes > options.MaxTreeBytes
             ? Math.Min(configured > 0 ? configured : long.MaxValue, options.ContainerCheckIntervalMilliseconds)
             : configured;
     }
@@ -114,7 +114,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
                 return;
             }
 
-            if (znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, MaxNeverUsed(tree)))
+            if (znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, MaxNeverUsed(tree, znode.Data.Length > 0)))
                 _due.Enqueue(znode.Path);
             else if (znode.Stat.EphemeralOwner == ZnodeOwner.Container)
                 _keptContainers++;

@@ -120,7 +120,8 @@ internal sealed class Housekeeping(
 
     private void Reap(string path)
     {
-        TransactionRecord record = DeleteOperation.PrepareReaping(path, proposer.Begin(), _reaper.MaxNeverUsed(applied.State.Tree));
+        long maxNeverUsed = _reaper.MaxNeverUsed(applied.State.Tree, hasData: applied.State.Tree.Find(path) is { Data.Length: > 0 });
+        TransactionRecord record = DeleteOperation.PrepareReaping(path, proposer.Begin(), maxNeverUsed);
         proposer.Propose(record);
         if (record is DeleteTransaction)
             context.Trace(TraceKind.ContainerReaped, 0, path);
