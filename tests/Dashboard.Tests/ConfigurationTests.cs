@@ -61,6 +61,41 @@ public sealed class ConfigurationTests
             (await site.ViewAsync("history"))["revisions"]!.AsArray().Select(static revision => (string?)revision!["message"]));
     }
 
+    [Fact]
+    public async Task Rollback_validates_the_values_that_it_changes()
+    {
+        await using Site site = await Site.WritableAsync(
+            static options => options.Validate = static (_, text) => int.TryParse(text, out int _) ? null : "It must be a number.");
+        var writer = new ConfigurationWriter(site.Client, "/config");
+        await writer.CommitAsync((await writer.ReadAsync()).PlanImport("""{"Name": "shop", "Prices": {"Vat": "21%"}}"""));
+        await writer.SetAsync("Prices:Vat", "21");
+        await writer.RemoveAsync("Prices");
+        JsonNode? seen = (await site.ViewAsync("revision?item=1"))["seen"];
+
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, "/config/Prices/Vat: It must be a number."),
+            await site.PostAsync("rollback", new { path = "/config", revision = 1, created = seen }));
+        Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("rollback", new { path = "/config", revision = 2, created = seen })).Status);
+        Assert.Equal(["Name=shop", "Prices:Vat=21"], await KeysAsync(site));
+    }
+
+    [Theory]
+    [InlineData("orders", 1)]
+    [InlineData("ordres", 0)]
+    public async Task Save_counts_only_instances_that_read_the_context(string context, int applied)
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync(
+            "/:config-status/%2Fconfig/instance",
+            """{"application":"orders","host":"h","processId":1,"layout":2,"zxids":{"/application":0,"/orders":9223372036854775807}}""");
+        await site.CreateAsync(
+            "/:config-status/%2Fconfig/other", """{"application":"billing","host":"h","processId":1,"layout":2,"zxids":{"/application":0,"/billing":0}}""");
+
+        (_, string body) = await site.PostAsync("save", new { path = $"/config/{context}/Vat", text = "21" });
+
+        Assert.Equal(applied, (int)JsonNode.Parse(body)!["rollout"]!["applied"]!);
+    }
+
     private static async Task SaveAsync(Site site, object change)
     {
         (HttpStatusCode status, string body) = await site.PostAsync("save", change);

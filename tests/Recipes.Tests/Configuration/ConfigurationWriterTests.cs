@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -79,6 +80,91 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
 
         Assert.Equal(acl, (await Writer.GetAclAsync("/config/Db/Password")).Entries);
         Assert.Equal(acl, (await Writer.GetAclAsync("/:config-history/%2Fconfig")).Entries);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rollback_does_not_put_a_secret_into_a_znode_with_more_readers(bool isOpen)
+    {
+        Acl[] secret = [new(Permissions.All, "ip", "127.0.0.1")];
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.SetAsync("Db:Host", "db");
+        await writer.SetAsync("Db:Password", "hunter2");
+        await Writer.SetAclAsync("/config/Db/Password", secret);
+        if (!isOpen)
+            await Writer.SetAclAsync("/config/Db", [.. secret, new(Permissions.Read, "ip", "127.0.0.2")]);
+        await writer.RemoveAsync("Db:Password");
+        await writer.SetAsync("Db:Password", "none");
+
+        ConfigurationPlan plan = await writer.PlanRollbackAsync(2);
+        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => writer.CommitAsync(plan));
+
+        Assert.Contains("ACL of /config/Db/Password", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal("none", (await writer.ReadAsync()).Snapshot.Values["Db:Password"]);
+        await writer.RemoveAsync("Db:Password");
+        await writer.CommitAsync(await writer.PlanRollbackAsync(2));
+        Assert.Equal(secret, (await Writer.GetAclAsync("/config/Db/Password")).Entries);
+    }
+
+    [Fact]
+    public async Task Rollback_keeps_a_reader_that_was_added_to_a_key_and_refuses_a_key_that_was_opened()
+    {
+        Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1"), new(Permissions.Read, "ip", "127.0.0.2")];
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.SetAsync("Password", "hunter2");
+        await Writer.SetAclAsync("/config/Password", acl[..1]);
+        await writer.SetAsync("Password", "hunter3");
+        await Writer.SetAclAsync("/config/Password", [new(Permissions.All, "world", "anyone")]);
+        await writer.SetAsync("Password", "none");
+
+        await Assert.ThrowsAsync<CoordinationException>(async () => await writer.CommitAsync(await writer.PlanRollbackAsync(1)));
+        await Writer.SetAclAsync("/config/Password", acl);
+        await writer.CommitAsync(await writer.PlanRollbackAsync(1));
+
+        Assert.Equal("hunter2", (await writer.ReadAsync()).Snapshot.Values["Password"]);
+        Assert.Equal(acl, (await Writer.GetAclAsync("/config/Password")).Entries);
+    }
+
+    [Fact]
+    public async Task First_change_after_a_root_is_protected_purges_the_open_records()
+    {
+        var writer = new ConfigurationWriter(Writer, "/config", ConfigurationLayout.JsonDocument);
+        await writer.SetAsync("Password", "hunter2");
+        await writer.SetAsync("A", "1");
+        await Writer.SetAclAsync("/config", [new(Permissions.All, "ip", "127.0.0.1")]);
+
+        ConfigurationCommit commit = await writer.SetAsync("A", "2");
+
+        Assert.Equal(["0000000003"], (await Writer.GetChildrenAsync("/:config-history/%2Fconfig")).Names);
+        Assert.Contains("purged", commit.Warning, StringComparison.Ordinal);
+        Assert.Null((await writer.CommitAsync(await writer.PlanRollbackAsync(2))).Warning);
+    }
+
+    [Fact]
+    public async Task New_history_starts_in_the_chroot_of_the_instances()
+    {
+        await WriteAsync("/shop/:config-status/%2Fconfig/instance", "");
+        await using CoordinationClient inside = Frozen.CreateClient($"{Server.ConnectionString}/shop");
+
+        await new ConfigurationWriter(Writer, "/shop/config").SetAsync("A", "1");
+
+        Assert.Equal(2, (await new ConfigurationWriter(inside, "/config").SetAsync("A", "2")).Revision);
+        Assert.Null(await Writer.ExistsAsync("/:config-history"));
+    }
+
+    [Fact]
+    public async Task Reports_and_history_under_a_JSON_root_do_not_change_its_layout()
+    {
+        await WriteAsync("/shop", """{"A": 1}""");
+        await WriteAsync("/shop/:config-status/%2F/instance", "");
+        await WriteAsync("/shop/:config-history/%2F", "");
+        Assert.Equal(ConfigurationLayout.JsonDocument, await ConfigurationLocator.DetectLayoutAsync(Writer, "/shop"));
+
+        await Writer.DeleteAsync("/shop/:config-history/%2F");
+        await Writer.DeleteAsync("/shop/:config-history");
+        await WriteAsync("/shop/B", "1");
+        Assert.Equal(ConfigurationLayout.KeyPerZnode, await ConfigurationLocator.DetectLayoutAsync(Writer, "/shop"));
     }
 
     [Fact]

@@ -113,6 +113,22 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
+    public async Task Invalid_options_count_against_the_source_that_lost_its_last_key_of_their_section()
+    {
+        await WriteAsync("/config/Prices/Vat", "21");
+        await WriteAsync("/common/Prices/Currency", "EUR");
+        using IHost host = BuildHost(static builder =>
+        {
+            AddPrices(builder.AddConfiguration("/common", static source => source.ConnectTimeout = Hang.Limit));
+            builder.Services.AddOptions<Prices>().Validate(static prices => prices.Vat != 19, "Vat is required.");
+        });
+
+        await new ConfigurationWriter(Writer, "/config").RemoveAsync("Prices");
+
+        Assert.Equal("Prices failed validation: Vat is required.", (await SettledAsync()).Reason);
+    }
+
+    [Fact]
     public async Task Key_that_the_instance_cannot_read_is_a_rejection()
     {
         await WriteAsync("/config/a", "1");
@@ -187,8 +203,8 @@ public sealed class RolloutTests : HostFixture
     [Theory]
     [InlineData("")]
     [InlineData("null")]
-    [InlineData("""{"application":null,"host":"h","processId":1,"zxids":{"/":0}}""")]
-    [InlineData("""{"application":"a","host":"h","processId":1,"zxids":{"..":0}}""")]
+    [InlineData("""{"application":null,"host":"h","processId":1,"layout":0,"zxids":{"/":0}}""")]
+    [InlineData("""{"application":"a","host":"h","processId":1,"layout":0,"zxids":{"..":0}}""")]
     public async Task Malformed_report_is_unknown(string data)
     {
         await WriteAsync($"{Reports}/other", data);
