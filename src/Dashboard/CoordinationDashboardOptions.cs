@@ -42,7 +42,7 @@ public sealed class CoordinationDashboardOptions
 
     /// <summary>
     /// Gets or sets a function that checks a value before it is saved. It receives the path and the text, and returns the reason to reject
-    /// the value, or <see langword="null"/> to accept it. It is also called while the user types.
+    /// the value, or <see langword="null"/> to accept it. It is also called while the user types, and for each value that a rollback writes.
     /// </summary>
     public Func<ZnodePath, string, string?>? Validate { get; set; }
 

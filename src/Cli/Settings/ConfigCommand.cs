@@ -41,6 +41,19 @@ internal abstract class ConfigCommand : CliCommand
         Add(_profiles);
     }
 
+    /// <summary>Returns the options that select a source, quoted for a POSIX shell.</summary>
+    protected static string ArgumentsOf(CoordinationConfigurationSource source)
+    {
+        static string Quote(string word) => word.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-')
+            ? word
+            : "'" + word.Replace("'", @"'\''", StringComparison.Ordinal) + "'";
+
+        string layout = source.Layout switch { ConfigurationLayout.JsonDocument => "json", ConfigurationLayout.SpringCloud => "spring", _ => "keys" };
+        return $"--root {Quote(source.Root)} --layout {layout}"
+            + (source.ApplicationName is { } application ? $" --application {Quote(application)}" : "")
+            + string.Concat(source.Profiles.Select(static profile => $" --profile {Quote(profile)}"));
+    }
+
     /// <summary>Connects, and determines the root and the layout.</summary>
     protected async Task<SettingStore> OpenAsync(Invocation call, CancellationToken cancellationToken)
     {

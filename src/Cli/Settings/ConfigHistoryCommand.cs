@@ -25,7 +25,8 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ConfigurationWriter writer = (await OpenAsync(call, cancellationToken)).Writer;
+        SettingStore store = await OpenAsync(call, cancellationToken);
+        ConfigurationWriter writer = store.Writer;
         if (call.Get(_purge))
         {
             await call.ConfirmAsync($"Delete the history of {writer.Root}, so that no earlier change can be rolled back?", cancellationToken);
@@ -34,6 +35,8 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
             return ExitCodes.Success;
         }
 
+        // The read warns about a second history.
+        await store.ReadStoredAsync(cancellationToken);
         IReadOnlyList<ConfigurationRevision> revisions = await writer.GetHistoryAsync(cancellationToken);
         if (call.Json)
         {

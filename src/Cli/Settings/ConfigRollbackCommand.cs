@@ -32,6 +32,8 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
             call.Output.Warning($"{gap} The result can differ from that revision.");
         }
 
+        if (plan.UndoneChangeCount > 1)
+            call.Output.Note($"This rollback undoes all {plan.UndoneChangeCount} changes after revision {revision}.");
         return await CommitAsync(call, store, plan, cancellationToken);
     }
 }

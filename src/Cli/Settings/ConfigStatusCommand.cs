@@ -11,7 +11,12 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         SettingStore store = await OpenAsync(call, cancellationToken);
-        IReadOnlyList<ConfigurationInstance> instances = await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source.Root, cancellationToken);
+
+        // The Spring Cloud layout is never detected, so the user has named a context.
+        IReadOnlyList<ConfigurationInstance> instances = store.Source.Layout == ConfigurationLayout.SpringCloud
+            ? await (await ConfigurationRollout.BeginAsync(store.Client, store.Source, timeProvider: null, cancellationToken))
+                .WaitAsync(TimeSpan.Zero, cancellationToken)
+            : await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source.Root, cancellationToken);
         if (call.Json)
         {
             call.Output.Json(instances.Select(static instance =>
@@ -26,7 +31,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
             ]));
         }
 
-        call.Output.Note(instances.Count == 0 ? RolloutText.NoInstances(store.Source.Root) : RolloutText.Summarize(instances));
+        call.Output.Note(instances.Count == 0 ? RolloutText.NoInstances(store.Writer.Root.Value) : RolloutText.Summarize(instances));
         return instances.Count > 0 && instances.All(static instance => instance.State == RolloutState.Applied)
             ? ExitCodes.Success
             : ExitCodes.CheckFailed;

@@ -42,10 +42,10 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         Invocation call, SettingStore store, Func<string?, Task<ConfigurationCommit>> write, CancellationToken cancellationToken)
     {
         ConfigurationRollout? rollout = null;
-        string silence = RolloutText.NoInstances(store.Source.Root);
+        string silence = RolloutText.NoInstances(store.Writer.Root.Value);
         try
         {
-            rollout = await ConfigurationRollout.BeginAsync(store.Client, store.Source.Root, timeProvider: null, cancellationToken);
+            rollout = await ConfigurationRollout.BeginAsync(store.Client, store.Source, timeProvider: null, cancellationToken);
         }
         catch (AccessDeniedException e)
         {
@@ -55,7 +55,7 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         ConfigurationCommit commit = await write(call.Get(_message));
         SettingKeys.Report(call.Output, commit.Changes);
         store.Warn(commit.Plan.Before.Warnings);
-        Describe(call, commit, "Changed");
+        Describe(call, store, commit, "Changed");
         if (call.Get(_wait) is not { } timeout)
         {
             if (rollout is not { InstanceCount: > 0 })
@@ -69,10 +69,10 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         return await JudgeAsync(call, store, commit, instances, cancellationToken);
     }
 
-    private static void Describe(Invocation call, ConfigurationCommit commit, string verb)
+    private static void Describe(Invocation call, SettingStore store, ConfigurationCommit commit, string verb)
     {
         if (commit.Warning is { } warning)
-            call.Output.Warning(warning);
+            store.Warn([warning]);
         string revision = commit.Revision is { } number ? $" in revision {number}" : "";
         call.Output.Note($"{verb} {Formats.Count(commit.Changes.Count, "key")} under {commit.Plan.Before.Root}{revision}.");
     }
@@ -112,13 +112,16 @@ internal abstract class ConfigWriteCommand : ConfigCommand
             throw new CliException(ExitCodes.CheckFailed, summary);
         if (!call.Get(_rollback))
         {
-            string advice = commit.Revision is { } revision ? $" To undo it, run 'config rollback {revision - 1}'." : "";
+            string advice = commit.Revision is { } revision
+                ? $" To undo it, run this with the same connection options: {(call.InShell ? "" : "coordination ")}config rollback {revision - 1} "
+                    + ArgumentsOf(store.Source)
+                : "";
             throw new CliException(ExitCodes.CheckFailed, $"{summary} The change is stored.{advice}");
         }
 
         try
         {
-            Describe(call, await store.Writer.UndoAsync(commit, "Undo a change that an instance rejected", cancellationToken), "Restored");
+            Describe(call, store, await store.Writer.UndoAsync(commit, "Undo a change that an instance rejected", cancellationToken), "Restored");
         }
         catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)
         {

@@ -6,7 +6,7 @@ namespace Coordination.Cli.Settings;
 internal static class RolloutText
 {
     public static string NoInstances(string root) =>
-        $"No running instance reports for {root}. Check --root. Applications on version 0.1 do not report.";
+        $"No running instance reports for {root}. Check --root, --layout, --application and --profile. Applications on version 0.1 do not report.";
 
     public static string NameOf(RolloutState state) => state.ToString().ToLowerInvariant();
 

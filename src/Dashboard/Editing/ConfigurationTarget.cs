@@ -38,7 +38,7 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
         var status = new RootStatus(source.Root, []);
         try
         {
-            rollout = await ConfigurationRollout.BeginAsync(client, source.Root, timeProvider: null, cancellationToken);
+            rollout = await ConfigurationRollout.BeginAsync(client, source, timeProvider: null, cancellationToken);
         }
         catch (AccessDeniedException e)
         {

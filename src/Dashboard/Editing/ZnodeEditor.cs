@@ -79,6 +79,7 @@ internal sealed class ZnodeEditor(
         ConfigurationPlan plan = await target.Writer.PlanRollbackAsync(revision, change.Force, cancellationToken);
         if (ViewJson.Hex(plan.Before.Zxid) != change.Created)
             throw Conflict("The configuration was changed after you opened this comparison. Nothing was written. Open it again.");
+        Refuse(FindError(plan));
         return await target.CommitAsync(plan, change.Message, () => Log(change with { Path = plan.Before.Root }, "rolled back"), cancellationToken);
     });
 
@@ -115,6 +116,21 @@ internal sealed class ZnodeEditor(
         ValueCheck.FindError(path, before, after) ?? validate?.Invoke(path, after);
 
     private string? FindError(KeyEdit edit) => FindError(edit.Path, before: null, edit.Text);
+
+    /// <summary>Validates each value that a rollback writes. An empty parent is not a value.</summary>
+    private string? FindError(ConfigurationPlan plan)
+    {
+        Dictionary<ZnodePath, Znode> before = plan.Before.Snapshot.Znodes.ToDictionary(static znode => znode.Path);
+        HashSet<ZnodePath> parents = [.. plan.After.Znodes.Where(static znode => !znode.Path.IsRoot).Select(static znode => znode.Path.Parent), plan.Before.Root];
+        foreach (Znode znode in plan.After.Znodes.Where(znode => !znode.Data.IsEmpty || !parents.Contains(znode.Path)))
+        {
+            bool isKept = before.TryGetValue(znode.Path, out Znode? old) && old.Data.Span.SequenceEqual(znode.Data.Span);
+            if (!isKept && StoredValue.From(znode.Data).Text is { } text && validate?.Invoke(znode.Path, text) is { } error)
+                return $"{znode.Path}: {error}";
+        }
+
+        return null;
+    }
 
     private void Log(ZnodeChange change, string action) => logger.ZnodeChanged(change.User, action, change.Path.Value);
 

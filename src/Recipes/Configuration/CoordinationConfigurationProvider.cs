@@ -39,7 +39,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         _keys = new(roots, source.Layout, problem => Log.Ignored(source.Root, problem));
         _changes = new(source.IsSecret);
         _deletions = new(source.Time);
-        _progress = new(_root, roots);
+        _progress = new(_root, roots, source.Layout);
         _loader = new(source, roots, this);
         _fallback = source.FallbackFile is { } file ? new(file, Log) : null;
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -19,6 +20,9 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
     private readonly ILogger _logger = services.RecipesLog();
+
+    /// <summary>The sources that have supplied the section of an options instance since it was last valid.</summary>
+    private readonly ConcurrentDictionary<(CoordinationConfigurationSource, ILiveOptions), bool> _suppliers = new();
     private volatile bool _isLoaded;
     private IDisposable? _changes;
 
@@ -170,9 +174,20 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         Array.ForEach(waiting, Adopt);
     }
 
-    /// <summary>Invalid options count against the sources that supply their section, or against all if none does.</summary>
-    private string? RejectionOf(CoordinationConfigurationProvider provider) => FirstRejection(
-        AllOptions.Where(options => Supplies(provider, options) || !Providers.Any(other => Supplies(other, options))));
+    /// <summary>Invalid options count against the sources that supply their section or did while they were valid, or against all if none does.</summary>
+    private string? RejectionOf(CoordinationConfigurationProvider provider)
+    {
+        foreach (ILiveOptions options in AllOptions)
+        {
+            if (Supplies(provider, options))
+                _suppliers[(provider.Source, options)] = true;
+            else if (options.Check() is null)
+                _suppliers.TryRemove((provider.Source, options), out _);
+        }
+
+        return FirstRejection(
+            AllOptions.Where(options => _suppliers.ContainsKey((provider.Source, options)) || !Providers.Any(other => Supplies(other, options))));
+    }
 
     private InvalidOperationException? FirstError() => AllOptions
         .Select(static options => options.Check() is { } error

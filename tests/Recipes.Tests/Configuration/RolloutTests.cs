@@ -44,6 +44,25 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
+    public async Task Rollout_of_a_source_counts_the_readers_of_its_subtree_and_compares_their_layout()
+    {
+        await WriteAsync("/config", "{}");
+        using IHost orders = BuildHost(configure: static source => (source.Layout, source.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
+        using IHost json = BuildHost(configure: static source => source.Layout = ConfigurationLayout.JsonDocument);
+
+        Assert.Equal([RolloutState.Applied], await StatesAsync(ConfigurationLayout.SpringCloud, "orders"));
+        Assert.Empty(await StatesAsync(ConfigurationLayout.SpringCloud, "ordres"));
+        Assert.Equal([RolloutState.Applied], await StatesAsync(ConfigurationLayout.JsonDocument));
+        Assert.Equal([RolloutState.Unknown], await StatesAsync(ConfigurationLayout.KeyPerZnode));
+
+        async Task<IEnumerable<RolloutState>> StatesAsync(ConfigurationLayout layout, string? application = null)
+        {
+            var source = new CoordinationConfigurationSource { Layout = layout, ApplicationName = application };
+            return (await (await ConfigurationRollout.BeginAsync(Writer, source)).WaitAsync(Hang.Limit)).Select(static instance => instance.State);
+        }
+    }
+
+    [Fact]
     public async Task Instance_with_a_new_session_is_unknown_to_an_earlier_rollout_and_reports_again()
     {
         await WriteAsync("/config/a", "1");

@@ -17,11 +17,12 @@ public sealed class ConfigurationRollout
     private readonly ZnodePath _root;
     private readonly TimeProvider _time;
     private readonly Entry[] _before;
+    private readonly Scope? _scope;
 
-    private ConfigurationRollout(ICoordinationClient client, ZnodePath root, TimeProvider time, Entry[] before) =>
-        (_client, _root, _time, _before) = (client, root, time, before);
+    private ConfigurationRollout(ICoordinationClient client, ZnodePath root, TimeProvider time, Entry[] before, Scope? scope = null) =>
+        (_client, _root, _time, _before, _scope) = (client, root, time, before, scope);
 
-    /// <summary>Gets the number of instances that reported when <see cref="BeginAsync"/> was called.</summary>
+    /// <summary>Gets the number of instances that reported when the rollout began.</summary>
     public int InstanceCount => _before.Length;
 
     /// <summary>Lists the instances of a root, and compares each with the current configuration.</summary>
@@ -39,6 +40,7 @@ public sealed class ConfigurationRollout
     }
 
     /// <summary>Records which instances are running. Call it before you write, and call <see cref="WaitAsync"/> after the write.</summary>
+    /// <remarks>This overload counts every instance of the root, whatever it reads. With the Spring Cloud layout, pass a source instead.</remarks>
     /// <param name="client">The client.</param>
     /// <param name="root">The configuration root, as passed to <c>AddConfiguration</c>.</param>
     /// <param name="timeProvider">The clock of the wait, or <see langword="null"/> for the system clock.</param>
@@ -50,12 +52,32 @@ public sealed class ConfigurationRollout
     {
         ArgumentNullException.ThrowIfNull(client);
         await CallerContext.Leave();
-        return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, cancellationToken));
+        return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, scope: null, cancellationToken));
+    }
+
+    /// <summary>Records which running instances read the subtree that a <see cref="ConfigurationWriter"/> for a source changes.</summary>
+    /// <remarks>An instance that reads the subtree with another layout is <see cref="RolloutState.Unknown"/>.</remarks>
+    /// <param name="client">The client.</param>
+    /// <param name="source">The writer's source. Only <c>Root</c>, <c>Layout</c>, <c>ApplicationName</c> and <c>Profiles</c> are used.</param>
+    /// <param name="timeProvider">The clock of the wait, or <see langword="null"/> for the system clock.</param>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The rollout. It holds no resources.</returns>
+    /// <exception cref="AccessDeniedException">The client has no permission to list the reports.</exception>
+    /// <exception cref="InvalidOperationException">The source's root, application name or profiles do not form valid paths.</exception>
+    public static async Task<ConfigurationRollout> BeginAsync(
+        ICoordinationClient client, CoordinationConfigurationSource source, TimeProvider? timeProvider = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(source);
+        var scope = new Scope(RolloutPaths.Relative(ConfigurationRoots.PathsOf(source)[^1], source.Root).Value, source.Layout);
+        ZnodePath root = source.Root;
+        await CallerContext.Leave();
+        return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, scope, cancellationToken), scope);
     }
 
     /// <summary>Waits until every instance has processed the configuration as it is now, or a later state of it.</summary>
     /// <remarks>
-    /// The instances are those that reported at <see cref="BeginAsync"/> or report now. An instance is <see cref="RolloutState.Unknown"/> if
+    /// The instances are those that reported when the rollout began or report now. An instance is <see cref="RolloutState.Unknown"/> if
     /// it stops, loses its session or does not confirm in time.
     /// </remarks>
     /// <param name="timeout">How long to wait, or <see cref="Timeout.InfiniteTimeSpan"/>. The reports are read at least once.</param>
@@ -69,8 +91,8 @@ public sealed class ConfigurationRollout
         await CallerContext.Leave();
         using CancellationTokenSource deadline = new(timeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var target = new RolloutTarget(_client, _root);
-        Entry[] current = await ListAsync(_client, _root, cancellationToken);
+        var target = new RolloutTarget(_client, _root, _scope?.Layout);
+        Entry[] current = await ListAsync(_client, _root, _scope, cancellationToken);
         Entry[] expected = [.. _before.UnionBy(current, static entry => entry.Path)];
         List<Result> results = await CompareAsync(expected, current, target, cancellationToken);
         while (results.Exists(static result => result.IsPending) && !deadline.IsCancellationRequested)
@@ -118,7 +140,7 @@ public sealed class ConfigurationRollout
         return results;
     }
 
-    private static async Task<Entry[]> ListAsync(ICoordinationClient client, ZnodePath root, CancellationToken cancellationToken)
+    private static async Task<Entry[]> ListAsync(ICoordinationClient client, ZnodePath root, Scope? scope, CancellationToken cancellationToken)
     {
         // A follower that lags would omit an instance that has just started.
         await client.SyncAsync(root, cancellationToken);
@@ -135,7 +157,9 @@ public sealed class ConfigurationRollout
             }
         }
 
-        return await ReadAsync(client, paths, cancellationToken);
+        // A report that cannot be read may concern the subtree.
+        return Array.FindAll(
+            await ReadAsync(client, paths, cancellationToken), entry => scope is null || entry.Report?.Zxids.ContainsKey(scope.Subtree) != false);
     }
 
     private static async Task<Entry[]> ReadAsync(ICoordinationClient client, IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
@@ -159,6 +183,9 @@ public sealed class ConfigurationRollout
             return new(path, Stat: default, Report: null);
         }
     }
+
+    /// <summary>The subtree that is written, relative to the root, and the layout of the write.</summary>
+    private sealed record Scope(string Subtree, ConfigurationLayout Layout);
 
     private sealed record Result(ConfigurationInstance Instance, bool IsPending);
 

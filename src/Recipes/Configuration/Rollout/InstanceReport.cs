@@ -9,6 +9,7 @@ namespace Coordination.Recipes;
 /// <param name="Application">The application's name.</param>
 /// <param name="Host">The machine's name.</param>
 /// <param name="ProcessId">The process id.</param>
+/// <param name="Layout">The layout that the source reads.</param>
 /// <param name="Zxids">
 /// For each subtree that the source reads, by its path relative to the root: the <see cref="ZxidOf"/> of its newest znode, or 0 if the
 /// subtree does not exist.
@@ -16,7 +17,13 @@ namespace Coordination.Recipes;
 /// <param name="Rejection">Why that state is not in effect, or null. It never contains a value.</param>
 /// <param name="ReadFailed">Whether the rejection concerns a later state, which the source could not read.</param>
 internal sealed record InstanceReport(
-    string Application, string Host, int ProcessId, IReadOnlyDictionary<string, long> Zxids, string? Rejection = null, bool ReadFailed = false)
+    string Application,
+    string Host,
+    int ProcessId,
+    ConfigurationLayout Layout,
+    IReadOnlyDictionary<string, long> Zxids,
+    string? Rejection = null,
+    bool ReadFailed = false)
 {
     private const int MaxTextLength = 500;
 

@@ -6,7 +6,8 @@ namespace Coordination.Recipes;
 /// <summary>The state that instances must reach. Each subtree is read once, when the first report names it.</summary>
 /// <param name="client">The client.</param>
 /// <param name="root">The configuration root.</param>
-internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root)
+/// <param name="layout">The layout of the write, or null if it is not known.</param>
+internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, ConfigurationLayout? layout)
 {
     /// <summary>The zxid of each subtree, or null if this client cannot read it.</summary>
     private readonly Dictionary<string, long?> _zxids = new(StringComparer.Ordinal);
@@ -19,6 +20,9 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root)
     public async Task<(RolloutState State, string? Reason, bool IsPending)> CompareAsync(
         InstanceReport report, long writtenAt, CancellationToken cancellationToken)
     {
+        if (layout is not null && report.Layout != layout)
+            return (RolloutState.Unknown, $"The instance uses the {report.Layout} layout, not {layout}.", false);
+
         bool isProcessed = true;
         foreach ((string subtree, long processed) in report.Zxids)
         {

@@ -6,7 +6,8 @@ namespace Coordination.Recipes;
 /// <summary>Records which state of the znodes a source has processed, and with what result.</summary>
 /// <param name="root">The configuration root.</param>
 /// <param name="subtrees">The subtrees that the source reads.</param>
-internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees)
+/// <param name="layout">The source's layout.</param>
+internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, ConfigurationLayout layout)
 {
     private readonly Lock _gate = new();
     private readonly long[] _zxids = new long[subtrees.Length];
@@ -57,7 +58,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees)
             for (int i = 0; i < subtrees.Length; i++)
                 zxids[RolloutPaths.Relative(subtrees[i], root).Value] = _zxids[i];
             string? rejection = (_rejection ?? otherRejection) is { } text ? InstanceReport.Clean(text) : null;
-            return _hasResult ? new(application, Environment.MachineName, Environment.ProcessId, zxids, rejection, _readFailed) : null;
+            return _hasResult ? new(application, Environment.MachineName, Environment.ProcessId, layout, zxids, rejection, _readFailed) : null;
         }
     }
 }

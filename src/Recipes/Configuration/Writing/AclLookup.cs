@@ -19,6 +19,13 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
             ? throw new CoordinationException(ErrorCode.NoAuth, $"You need the admin permission to copy the digest ACL for {path}.", path)
             : acl;
 
+    /// <summary>Whether everyone can read a znode.</summary>
+    public static bool IsPublic(IReadOnlyList<Acl> acl) => ReadersOf(acl).Any(static reader => reader.Scheme == "world");
+
+    /// <summary>Whether an ACL admits a reader that an earlier one did not.</summary>
+    public static bool AddsReaders(IReadOnlyList<Acl> acl, IReadOnlyList<Acl> earlier) =>
+        !IsPublic(earlier) && ReadersOf(acl).Except(ReadersOf(earlier)).Any();
+
     /// <summary>Reads the ACLs of existing znodes together.</summary>
     public async Task LoadAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
     {
@@ -47,6 +54,9 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
 
         return acl;
     }
+
+    private static IEnumerable<(string Scheme, string Id)> ReadersOf(IReadOnlyList<Acl> acl) =>
+        acl.Where(static entry => entry.Permissions.HasFlag(Permissions.Read)).Select(static entry => (entry.Scheme, entry.Id));
 
     private async Task<IReadOnlyList<Acl>?> ReadAsync(ZnodePath path, CancellationToken cancellationToken)
     {

@@ -12,27 +12,19 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
     private const int ListedKeys = 10;
 
-    /// <summary>Finds the directory. A client with a longer chroot may have created it.</summary>
+    /// <summary>Finds the directory. The deepest one is used, because every client that sees another one also sees it.</summary>
     public async Task<HistoryHead> ReadHeadAsync(CancellationToken cancellationToken)
     {
+        HistoryHead? used = null;
         foreach (ZnodePath path in RolloutPaths.AllOf(RolloutPaths.History, root))
         {
-            try
-            {
-                if (await client.TryGetAsync(path, cancellationToken) is not { } znode)
-                    continue;
-
-                // An administrator can create the directory without data, to choose its ACL.
-                HistoryState? state = HistoryJson.TryRead(znode, HistoryJson.Default.HistoryState);
-                return new(path, znode.Stat, state, state is null && !znode.Data.IsEmpty ? Damaged(path) : null);
-            }
-            catch (AccessDeniedException e)
-            {
-                return new(path, Problem: e);
-            }
+            HistoryHead? head = await TryReadHeadAsync(path, cancellationToken);
+            if (used is not null && head is { Stat.NumChildren: > 0 })
+                return used with { Warning = $"{root} has a second history at {path}, which is not used. Purging the history empties both." };
+            used ??= head;
         }
 
-        return new(RolloutPaths.Of(RolloutPaths.History, root));
+        return used ?? new(await ChooseDirectoryAsync(cancellationToken));
     }
 
     /// <summary>Returns the operations that record a change.</summary>
@@ -58,8 +50,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         List<TransactionStep> steps = [];
         if (head.Stat is null && await client.ExistsAsync(head.Path.Parent, cancellationToken) is null)
             steps.Add(new(OpCode.Create, head.Path.Parent));
-        if (head.Stat is not null && acl is not null)
-            await RestrictAsync(head.Path, acl, cancellationToken);
+        int purged = head.Stat is not null && acl is not null ? await RestrictAsync(head.Path, acl, cancellationToken) : 0;
 
         bool followsGap = head.HasGap(current);
         long number = (head.State?.Revision ?? 0) + (followsGap ? 2 : 1);
@@ -84,7 +75,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 Acl: AclLookup.RequireComplete(content.Acl ?? rootAcl, first)));
         }
 
-        return new(head, number, entry.Id, steps);
+        return new(head, number, entry.Id, steps, purged);
     }
 
     /// <summary>Whether the servers have committed a revision.</summary>
@@ -152,9 +143,12 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 if (part is not { Stat.Version: 0 } || ZnodeContent.TryDeserialize(root, part.Data) is not { } znodes)
                     throw Damaged(path);
 
-                // The oldest data applies, with the last ACL that this znode had before it was deleted.
+                // The oldest data applies, with the last ACL that this znode had before it was deleted, unless that has more readers.
                 foreach ((ZnodePath znode, byte[]? data) in znodes)
-                    contents[znode] = new(data, data is null ? null : contents.GetValueOrDefault(znode)?.Acl ?? acl);
+                {
+                    IReadOnlyList<Acl> last = contents.GetValueOrDefault(znode)?.Acl ?? acl;
+                    contents[znode] = data is null ? ZnodeContent.Missing : new(data, AclLookup.AddsReaders(last, acl) ? acl : last, part.Stat.Czxid);
+                }
             }
         }
 
@@ -190,14 +184,57 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
     private static InvalidDataException Damaged(ZnodePath path) =>
         new($"The history at {path} is damaged. To start a new history, delete that znode with its children.");
 
-    /// <summary>A root is often protected only after its first import. Its history must not stay open to forged revisions.</summary>
-    private async Task RestrictAsync(ZnodePath directory, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
+    private async Task<HistoryHead?> TryReadHeadAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await client.TryGetAsync(path, cancellationToken) is not { } znode)
+                return null;
+
+            // An administrator can create the directory without data, to choose its ACL.
+            HistoryState? state = HistoryJson.TryRead(znode, HistoryJson.Default.HistoryState);
+            return new(path, znode.Stat, state, state is null && !znode.Data.IsEmpty ? Damaged(path) : null);
+        }
+        catch (AccessDeniedException e)
+        {
+            return new(path, Problem: e);
+        }
+    }
+
+    /// <summary>A new history goes beside the deepest reports, so that clients with the applications' chroot see it too.</summary>
+    private async Task<ZnodePath> ChooseDirectoryAsync(CancellationToken cancellationToken)
+    {
+        foreach ((ZnodePath reports, ZnodePath history) in
+            RolloutPaths.AllOf(RolloutPaths.Status, root).Zip(RolloutPaths.AllOf(RolloutPaths.History, root)).SkipLast(1))
+        {
+            try
+            {
+                if (await client.ExistsAsync(reports, cancellationToken) is not null)
+                    return history;
+            }
+            catch (AccessDeniedException)
+            {
+                return history;
+            }
+        }
+
+        return RolloutPaths.Of(RolloutPaths.History, root);
+    }
+
+    /// <summary>A root is often protected only after its first import. Its open revisions can hold current secrets, and can be forged.</summary>
+    /// <returns>The number of revisions that were deleted.</returns>
+    private async Task<int> RestrictAsync(ZnodePath directory, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
     {
         static bool IsOpen(IReadOnlyList<Acl> entries) =>
             entries.Any(static entry => entry.Scheme == "world" && entry.Permissions.HasFlag(Permissions.Admin));
 
-        if (!IsOpen(acl) && IsOpen((await client.GetAclAsync(directory, cancellationToken)).Entries))
-            await client.SetAclAsync(directory, acl, expectedVersion: null, cancellationToken);
+        if (IsOpen(acl) || !IsOpen((await client.GetAclAsync(directory, cancellationToken)).Entries))
+            return 0;
+
+        // The ACL changes last, so that the next change completes an interrupted purge.
+        int purged = await TrimAsync(directory, keep: 0, cancellationToken);
+        await client.SetAclAsync(directory, acl, expectedVersion: null, cancellationToken);
+        return purged;
     }
 
     private async Task<IReadOnlyList<string>> NamesAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -213,5 +250,5 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
     }
 }
 
-/// <summary>A revision and the operations that create it.</summary>
-internal sealed record PendingRevision(HistoryHead Head, long Number, Guid Id, List<TransactionStep> Steps);
+/// <summary>A revision, the operations that create it, and the number of unprotected revisions that were deleted first.</summary>
+internal sealed record PendingRevision(HistoryHead Head, long Number, Guid Id, List<TransactionStep> Steps, int Purged);

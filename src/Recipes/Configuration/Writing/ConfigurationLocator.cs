@@ -12,8 +12,8 @@ public static class ConfigurationLocator
     /// <param name="root">The root.</param>
     /// <param name="cancellationToken">A token that cancels the read.</param>
     /// <returns>
-    /// <see cref="ConfigurationLayout.JsonDocument"/> if the root has no children and holds a document, even a damaged one. Otherwise,
-    /// <see cref="ConfigurationLayout.KeyPerZnode"/>.
+    /// <see cref="ConfigurationLayout.JsonDocument"/> if the root holds a document, even a damaged one, and has no children except reports
+    /// and history. Otherwise, <see cref="ConfigurationLayout.KeyPerZnode"/>.
     /// </returns>
     public static async Task<ConfigurationLayout> DetectLayoutAsync(
         ICoordinationClient client, ZnodePath root, CancellationToken cancellationToken = default)
@@ -22,7 +22,8 @@ public static class ConfigurationLocator
         await CallerContext.Leave();
         await client.SyncAsync(root, cancellationToken);
         var asDocument = new CoordinationConfigurationSource { Root = root.Value, Layout = ConfigurationLayout.JsonDocument };
-        return await client.TryGetAsync(root, cancellationToken) is { Stat.NumChildren: 0, Data.IsEmpty: false } znode
+        return await client.TryGetAsync(root, cancellationToken) is { Stat.NumChildren: <= 2, Data.IsEmpty: false } znode
+            && (await NamesAsync(client, root, cancellationToken)).All(static name => name is RolloutPaths.Status or RolloutPaths.History)
             && (znode.Data.Span.Contains((byte)'{') || ConfigurationSnapshot.From(asDocument, [znode]).Error is null)
                 ? ConfigurationLayout.JsonDocument
                 : ConfigurationLayout.KeyPerZnode;

@@ -55,6 +55,9 @@ public sealed class ConfigurationPlan
     /// <summary>Gets a value indicating whether this is a rollback across writes that the history does not record.</summary>
     public bool CrossesGap { get; internal set; }
 
+    /// <summary>Gets the number of recorded changes that a rollback undoes, or 0 for another plan.</summary>
+    public int UndoneChangeCount { get; internal set; }
+
     /// <summary>Gets the size of the request in bytes, without the history record, a chroot and longer ACLs.</summary>
     public long MinimumRequestSize => Steps.Sum(static step => (long)BytesPerOperation + Encoding.UTF8.GetByteCount(step.Path.Value) + step.Type switch
     {

@@ -31,6 +31,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         IReadOnlyList<Acl>? rootAcl = await _acls.GetAsync(_root, cancellationToken);
         StoredConfiguration current = plan.Before;
         string? problem = current.Head.Problem?.Message;
+        string? warning = current.Head.Warning;
         for (int attempt = 1; problem is null; attempt++)
         {
             PendingRevision revision;
@@ -38,6 +39,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             try
             {
                 revision = await _history.PrepareAsync(current, commit, writer.Author, message, rootAcl, cancellationToken);
+                if (revision.Purged > 0)
+                    warning = $"The earlier revisions were purged, because {_root} is now protected and they were not. {warning}".TrimEnd();
                 rejection = await SendAsync(change, revision, cancellationToken);
             }
             catch (CoordinationException e) when (e.Code is ErrorCode.NoAuth or ErrorCode.BadArguments)
@@ -50,7 +53,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             if (rejection is null)
             {
                 await TryTrimAsync(revision.Head.Path, cancellationToken);
-                return new(plan, commit.Replaced) { Revision = revision.Number };
+                return new(plan, commit.Replaced) { Revision = revision.Number, Warning = warning };
             }
 
             if (!IsConflict(rejection.Error))
@@ -73,10 +76,15 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         }
 
         await SendAsync(change, revision: null, cancellationToken);
-        return new(plan, commit.Replaced) { Warning = $"The change is not in the history, where it appears as a gap. {problem}" };
+        return new(plan, commit.Replaced) { Warning = $"The change is not in the history, where it appears as a gap. {problem} {warning}".TrimEnd() };
     }
 
     private static bool IsConflict(ErrorCode error) => error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty;
+
+    /// <summary>A transaction cannot set an ACL. A reader that an administrator added to the same znode may see its old values.</summary>
+    private static bool Exposes(ZnodeContent? restored, ZnodeContent current) =>
+        restored is { Data.Length: > 0, Acl: { } earlier } && current.Acl is { } acl
+        && AclLookup.AddsReaders(acl, earlier) && (current.Zxid > restored.Zxid || AclLookup.IsPublic(acl));
 
     private async Task<Dictionary<ZnodePath, ZnodeContent>> ReadReplacedAsync(CancellationToken cancellationToken)
     {
@@ -94,12 +102,19 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         foreach (ZnodePath path in changed)
         {
             replaced[path] = before.TryGetValue(path, out Znode? znode)
-                ? new(znode.Data.ToArray(), await _acls.GetAsync(path, cancellationToken))
+                ? new(znode.Data.ToArray(), await _acls.GetAsync(path, cancellationToken), znode.Stat.Czxid)
                 : ZnodeContent.Missing;
 
             // The znode was just deleted. Its value must not be recorded without its ACL.
             if (replaced[path] is { Data.Length: > 0, Acl: null })
                 throw Failure(ErrorCode.NoNode, path);
+            if (Exposes(plan.Contents.GetValueOrDefault(path), replaced[path]))
+            {
+                throw new CoordinationException(
+                    ErrorCode.InvalidAcl,
+                    $"The ACL of {path} admits readers that its old value did not. Nothing was changed. Restrict the ACL or remove the key, and try again.",
+                    path);
+            }
         }
 
         return replaced;

@@ -107,7 +107,8 @@ public sealed class ConfigurationWriter
     /// <exception cref="ArgumentException">The plan is another writer's, or the message exceeds <see cref="MaxMessageLength"/>.</exception>
     /// <exception cref="OutcomeUnknownException">A reply was lost, and the writer could not find out whether the change was stored.</exception>
     /// <exception cref="CoordinationException">
-    /// Nothing was changed. The code is <see cref="ErrorCode.BadVersion"/> if another client changed a znode that the plan relies on.
+    /// Nothing was changed. The code is <see cref="ErrorCode.BadVersion"/> if another client changed a znode that the plan relies on, and
+    /// <see cref="ErrorCode.InvalidAcl"/> if a rollback would expose an old value to more readers.
     /// </exception>
     public async Task<ConfigurationCommit> CommitAsync(ConfigurationPlan plan, string? message = null, CancellationToken cancellationToken = default)
     {
@@ -195,10 +196,10 @@ public sealed class ConfigurationWriter
                 ErrorCode.BadVersion, $"{Root} has writes after revision {revision} that are not in the history. To proceed, force the rollback.", Root);
         }
 
-        IEnumerable<long> changes = later.Where(static entry => entry.Kind == ConfigurationRevisionKind.Change).Select(static entry => entry.Number);
+        long[] changes = [.. later.Where(static entry => entry.Kind == ConfigurationRevisionKind.Change).Select(static entry => entry.Number)];
         Dictionary<ZnodePath, ZnodeContent> contents = await _history.ReadReplacedAsync(stored.Head, changes, cancellationToken);
         ConfigurationPlan plan = contents.Count == 0 ? new(stored) : stored.PlanZnodes(contents);
-        (plan.Revision, plan.CrossesGap) = (revision, crossesGap);
+        (plan.Revision, plan.CrossesGap, plan.UndoneChangeCount) = (revision, crossesGap, changes.Length);
         return plan;
     }
 

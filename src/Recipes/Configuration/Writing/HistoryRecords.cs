@@ -29,6 +29,9 @@ internal sealed record HistoryEntry(Guid Id, bool FollowsGap, string Author, str
 /// <param name="Problem">Why the history cannot be used, or null.</param>
 internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, HistoryState? State = null, Exception? Problem = null)
 {
+    /// <summary>Names another directory with revisions of the same root, or is null.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>Whether the znodes were written after the newest revision. It compares zxids, because a hash could reveal a weak secret.</summary>
     public bool HasGap(StoredConfiguration stored) => State is not null
         && (stored.Znodes.Count != State.ZnodeCount

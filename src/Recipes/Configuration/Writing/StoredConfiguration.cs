@@ -11,7 +11,8 @@ public sealed class StoredConfiguration
 {
     internal StoredConfiguration(CoordinationConfigurationSource source, ConfigurationSnapshot all, HistoryHead head)
     {
-        (Source, Root, Head, Warnings) = (source, all.Roots[^1], head, all.Warnings);
+        (Source, Root, Head) = (source, all.Roots[^1], head);
+        Warnings = head.Warning is { } warning ? [.. all.Warnings, warning] : all.Warnings;
         Znode[] znodes = [.. all.Znodes.Where(znode => znode.Path.IsAtOrBelow(Root))];
         Znodes = znodes.ToDictionary(static znode => znode.Path);
 
@@ -27,7 +28,7 @@ public sealed class StoredConfiguration
     /// <summary>Gets the keys and znodes of the subtree.</summary>
     public ConfigurationSnapshot Snapshot { get; }
 
-    /// <summary>Gets descriptions of data that applications ignore or repair, in any subtree that they read.</summary>
+    /// <summary>Gets descriptions of data that applications ignore or repair, in any subtree that they read, and of a second history.</summary>
     public IReadOnlyList<string> Warnings { get; }
 
     /// <summary>Gets the zxid of the last write to any of the znodes, or 0 if there are none. Every change by a writer increases it.</summary>
