@@ -121,7 +121,8 @@ internal sealed class ZnodeEditor(
     private string? FindError(ConfigurationPlan plan)
     {
         Dictionary<ZnodePath, Znode> before = plan.Before.Snapshot.Znodes.ToDictionary(static znode => znode.Path);
-        HashSet<ZnodePath> parents = [.. plan.After.Znodes.Where(static znode => !znode.Path.IsRoot).Select(static znode => znode.Path.Parent), plan.Before.Root];
+        HashSet<ZnodePath> parents =
+            [plan.Before.Root, .. plan.After.Znodes.Where(static znode => !znode.Path.IsRoot).Select(static znode => znode.Path.Parent)];
         foreach (Znode znode in plan.After.Znodes.Where(znode => !znode.Data.IsEmpty || !parents.Contains(znode.Path)))
         {
             bool isKept = before.TryGetValue(znode.Path, out Znode? old) && old.Data.Span.SequenceEqual(znode.Data.Span);

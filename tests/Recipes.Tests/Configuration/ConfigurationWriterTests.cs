@@ -1,6 +1,5 @@
 using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 

@@ -65,7 +65,10 @@ public sealed class ConfigurationRollout
     /// <exception cref="AccessDeniedException">The client has no permission to list the reports.</exception>
     /// <exception cref="InvalidOperationException">The source's root, application name or profiles do not form valid paths.</exception>
     public static async Task<ConfigurationRollout> BeginAsync(
-        ICoordinationClient client, CoordinationConfigurationSource source, TimeProvider? timeProvider = null, CancellationToken cancellationToken = default)
+        ICoordinationClient client,
+        CoordinationConfigurationSource source,
+        TimeProvider? timeProvider = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(source);

@@ -112,7 +112,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             {
                 throw new CoordinationException(
                     ErrorCode.InvalidAcl,
-                    $"The ACL of {path} admits readers that its old value did not. Nothing was changed. Restrict the ACL or remove the key, and try again.",
+                    $"The ACL of {path} admits readers that its old value did not. Nothing was changed. "
+                    + "Restrict the ACL or remove the key, and try again.",
                     path);
             }
         }
