@@ -55,7 +55,7 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
         return acl;
     }
 
-    private static IEnumerable<(string Scheme, string Id)> ReadersOf(IReadOnlyList<Acl> acl) =>
+    private static IEnumerable<(string? Scheme, string? Id)> ReadersOf(IReadOnlyList<Acl> acl) =>
         acl.Where(static entry => entry.Permissions.HasFlag(Permissions.Read)).Select(static entry => (entry.Scheme, entry.Id));
 
     private async Task<IReadOnlyList<Acl>?> ReadAsync(ZnodePath path, CancellationToken cancellationToken)
