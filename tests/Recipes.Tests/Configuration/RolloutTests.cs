@@ -44,6 +44,25 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
+    public async Task Rollout_of_a_source_counts_the_readers_of_its_subtree_and_compares_their_layout()
+    {
+        await WriteAsync("/config", "{}");
+        using IHost orders = BuildHost(configure: static source => (source.Layout, source.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
+        using IHost json = BuildHost(configure: static source => source.Layout = ConfigurationLayout.JsonDocument);
+
+        Assert.Equal([RolloutState.Applied], await StatesAsync(ConfigurationLayout.SpringCloud, "orders"));
+        Assert.Empty(await StatesAsync(ConfigurationLayout.SpringCloud, "ordres"));
+        Assert.Equal([RolloutState.Applied], await StatesAsync(ConfigurationLayout.JsonDocument));
+        Assert.Equal([RolloutState.Unknown], await StatesAsync(ConfigurationLayout.KeyPerZnode));
+
+        async Task<IEnumerable<RolloutState>> StatesAsync(ConfigurationLayout layout, string? application = null)
+        {
+            var source = new CoordinationConfigurationSource { Layout = layout, ApplicationName = application };
+            return (await (await ConfigurationRollout.BeginAsync(Writer, source)).WaitAsync(Hang.Limit)).Select(static instance => instance.State);
+        }
+    }
+
+    [Fact]
     public async Task Instance_with_a_new_session_is_unknown_to_an_earlier_rollout_and_reports_again()
     {
         await WriteAsync("/config/a", "1");
@@ -110,6 +129,22 @@ public sealed class RolloutTests : HostFixture
         await WriteAsync("/common/Name", "b");
 
         Assert.Equal(RolloutState.Applied, (await SettledAsync("/common")).State);
+    }
+
+    [Fact]
+    public async Task Invalid_options_count_against_the_source_that_lost_its_last_key_of_their_section()
+    {
+        await WriteAsync("/config/Prices/Vat", "21");
+        await WriteAsync("/common/Prices/Currency", "EUR");
+        using IHost host = BuildHost(static builder =>
+        {
+            AddPrices(builder.AddConfiguration("/common", static source => source.ConnectTimeout = Hang.Limit));
+            builder.Services.AddOptions<Prices>().Validate(static prices => prices.Vat != 19, "Vat is required.");
+        });
+
+        await new ConfigurationWriter(Writer, "/config").RemoveAsync("Prices");
+
+        Assert.Equal("Prices failed validation: Vat is required.", (await SettledAsync()).Reason);
     }
 
     [Fact]
@@ -187,8 +222,8 @@ public sealed class RolloutTests : HostFixture
     [Theory]
     [InlineData("")]
     [InlineData("null")]
-    [InlineData("""{"application":null,"host":"h","processId":1,"zxids":{"/":0}}""")]
-    [InlineData("""{"application":"a","host":"h","processId":1,"zxids":{"..":0}}""")]
+    [InlineData("""{"application":null,"host":"h","processId":1,"layout":0,"zxids":{"/":0}}""")]
+    [InlineData("""{"application":"a","host":"h","processId":1,"layout":0,"zxids":{"..":0}}""")]
     public async Task Malformed_report_is_unknown(string data)
     {
         await WriteAsync($"{Reports}/other", data);
