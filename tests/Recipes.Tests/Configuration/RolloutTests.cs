@@ -69,8 +69,12 @@ public sealed class RolloutTests : HostFixture
         using IHost host = BuildHost();
         ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(Writer, "/config");
 
-        await Server.ExpireSessionAsync(SessionOf(host));
-        await RecipeWorld.UntilChildrenAsync(Writer, Reports, 1);
+        long expired = SessionOf(host);
+        string report = $"{Reports}/{Assert.Single(await RecipeWorld.ChildrenAsync(Writer, Reports))}";
+
+        await Server.ExpireSessionAsync(expired);
+        await RecipeWorld.UntilAsync(
+            async () => await Writer.ExistsAsync(report) is { } stat && stat.EphemeralOwner != expired, "the new session has reported");
 
         Assert.Equal(RolloutState.Unknown, Assert.Single(await rollout.WaitAsync(Hang.Limit)).State);
         Assert.Equal(RolloutState.Applied, (await SettledAsync()).State);
