@@ -153,7 +153,7 @@ internal sealed partial class ZabPeer
     {
         _pendingDiskOrders--;
         IsTrusted = true;
-        Guard.Replaced();
+        Guard.Replaced(zxid);
         History.Reset(zxid);
         _role.Truncated();
         AdvanceElection();

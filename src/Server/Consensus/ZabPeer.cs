@@ -30,7 +30,11 @@ internal sealed partial class ZabPeer : IPeer
         Events = events;
         CommitRecord record = start.Record ?? CommitRecord.None;
         History = new History(start.Last, options.MaxHistoryBytes, record.Committed);
-        Guard = new HistoryGuard(this, record, start.IsSuspect, start.QuarantineRoom) { MayDiscard = start.MayDiscard };
+        Guard = new HistoryGuard(this, record, start.IsSuspect, start.QuarantineRoom)
+        {
+            MayDiscard = start.MayDiscard,
+            Rejected = start.Rejected,
+        };
         Votes = new VoteFilter(this);
         Digests = new DigestProbe(outbox, Guard);
         if (start.Recent is { } recent)
@@ -74,7 +78,7 @@ internal sealed partial class ZabPeer : IPeer
     public bool IsTrusted { get; private set; }
 
     /// <summary>Whether this member's tree may not be the ensemble's. No client may read it, not even in read-only mode.</summary>
-    public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.RefusedLeader);
+    public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut);
 
     /// <summary>What this member knows to be committed, and which ensemble it belongs to.</summary>
     public HistoryGuard Guard { get; }
@@ -239,7 +243,7 @@ internal sealed partial class ZabPeer : IPeer
         if (status.IsEstablished)
         {
             Guard.MayDiscard = false;
-            Guard.Set(HistoryTraits.RefusedLeader, isSet: false);
+            Guard.Set(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut, isSet: false);
             Attempts.Establish(Now);
         }
 

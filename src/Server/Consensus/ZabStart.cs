@@ -18,6 +18,9 @@ internal sealed record ZabStart(
     /// <summary>What the member knew to be committed; null if nothing.</summary>
     public CommitRecord? Record { get; init; }
 
+    /// <inheritdoc cref="HistoryGuard.Rejected"/>
+    public CommitRecord? Rejected { get; init; }
+
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 

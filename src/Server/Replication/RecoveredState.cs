@@ -63,7 +63,10 @@ internal sealed class RecoveredState
     public int DigestMismatches { get; private set; }
 
     /// <summary>Whether the last digest matched the tree: that of a replayed entry, or else that of the snapshot.</summary>
-    public bool LastDigestMatched { get; set; } = true;
+    public bool LastDigestMatched => MismatchSince is null;
+
+    /// <summary>The zxid from which no digest has matched the tree, or null if the last one did.</summary>
+    public Zxid? MismatchSince { get; set; }
 
     /// <summary>Reads the snapshot taken at <paramref name="zxid"/>, from after its file header up to its first seal.</summary>
     public static RecoveredState Load(ISnapshotInput input, Zxid zxid)
@@ -90,7 +93,7 @@ internal sealed class RecoveredState
             return;
 
         DigestsChecked++;
-        LastDigestMatched = digest == Tree.Digest;
+        MismatchSince = digest == Tree.Digest ? null : MismatchSince ?? LastZxid;
         if (!LastDigestMatched)
             DigestMismatches++;
     }

@@ -62,6 +62,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
                 ? new CommitRecord(committed, new Guid(id, bigEndian: true), new Zxid(reader.ReadInt64()), EpochGaps.Read(ref reader))
                 {
                     Traits = (HistoryTraits)reader.ReadInt32(),
+                    MatchedAt = new Zxid(reader.ReadInt64()),
                 }
                 : null;
         }
@@ -109,6 +110,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         writer.WriteInt64(record.ChosenAt.Value);
         record.Gaps.Write(ref writer);
         writer.WriteInt32((int)record.Traits);
+        writer.WriteInt64(record.MatchedAt.Value);
         writer.Flush();
 
         Span<byte> sector = stackalloc byte[Size];

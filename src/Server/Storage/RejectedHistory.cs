@@ -4,7 +4,8 @@ namespace Coordination.Server.Storage;
 
 /// <summary>
 /// Carries out an operator's decision to accept data loss on a member that has refused a leader. Its whole history is the loss, so it is
-/// set aside instead of salvaged: the member has no vote until a leader's snapshot has moved the files to the quarantine folder.
+/// set aside instead of salvaged: the member has no vote until a leader's snapshot has moved the files to the quarantine folder. Until
+/// then its commit record stays as it is, so deleting the <see cref="ResyncFile"/> takes the decision back.
 /// </summary>
 internal static class RejectedHistory
 {
@@ -20,14 +21,13 @@ internal static class RejectedHistory
             return null;
 
         using DataDirectory locked = DataDirectory.Open(disk, options, []);
-        (CommitRecordFile commits, ResyncFile resync) = (new(disk, options), new(disk, options));
-        if (resync.Reason != Reason && commits.TryRead()?.Traits.HasFlag(HistoryTraits.RefusedLeader) != true)
+
+        // An interrupted installation has already replaced the refused history.
+        new SnapshotInstallation(disk, options, new SnapshotStore(disk, options.SnapshotFiles, options.MaxEntryLength)).Finish([]);
+        if (new CommitRecordFile(disk, options).TryRead()?.Traits.HasFlag(HistoryTraits.RefusedLeader) != true)
             return null;
 
-        // An interrupted installation needs the quarantine folder that the old file names.
-        new SnapshotInstallation(disk, options, new SnapshotStore(disk, options.SnapshotFiles, options.MaxEntryLength)).Finish([]);
-        resync.Write(Reason);
-        commits.Replace(CommitRecord.None);
+        new ResyncFile(disk, options).Write(Reason);
         SmallFile.Remove(disk, permission);
         return $"'{permission}' was found and removed. The member had refused a leader, so it gives up its whole history. Its files move "
             + "to the quarantine folder when the other members have a leader";

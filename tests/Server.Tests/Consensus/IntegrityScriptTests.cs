@@ -196,6 +196,54 @@ public sealed class IntegrityScriptTests
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
     }
 
+    /// <summary>Its damage was found after its log was opened, or before, when nothing records a commit yet.</summary>
+    [Theory]
+    [InlineData(1000u, false, false)]
+    [InlineData(0u, true, false)]
+    [InlineData(0u, false, true)]
+    public void Empty_members_found_no_ensemble_beside_a_damaged_standalone_server(uint committed, bool hasFiles, bool leads)
+    {
+        CoreScript damaged = new(sid: 1, voters: 3, options: Extended, isTrusted: false, starts: start => start with
+        {
+            Record = CommitRecord.None with { Committed = Z(0, committed) },
+            IsSuspect = hasFiles,
+        });
+        CoreScript script = new(sid: 3, voters: 3, options: Extended);
+        script.Turn(core => core.Receive(1, damaged.Network[^1].Notification));
+        script.Vote(from: 2, leader: 3);
+        script.Advance(1000);
+        Assert.Equal(leads, script.Told.Contains("Leading begins", StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_foreign_leader_keeps_a_member_out_but_is_no_refusal_that_gives_up_its_history(bool inElection)
+    {
+        CoreScript script = Member(Z(1, 500), Z(1, 500));
+        IdentityView foreign = new(true, Theirs, Z(1, 1), Z(2, 7), IsCommitted: true);
+        ElectionNotification leading = new(PeerState.Leading, 3, Z(2, 7), 1, 2, 2, "") { Extension = foreign.Format() };
+        if (inElection)
+            script.Turn(core => core.Receive(3, leading));
+        else
+            Describe(Follow(script), new LeaderHistory(2, Z(2, 7), foreign, EpochGaps.None));
+        Assert.Equal((true, false), (script.Core.IsKeptOut, script.Core.Guard.Has(HistoryTraits.RefusedLeader)));
+    }
+
+    [Fact]
+    public void The_refusal_of_a_deposed_leader_ends_when_the_member_accepts_a_later_one()
+    {
+        CoreScript script = Member(Z(2, 5), Z(2, 5));
+        Describe(Follow(script), new LeaderHistory(1, Z(1, 100), default, EpochGaps.None));
+        Assert.True(script.Core.Guard.Has(HistoryTraits.RefusedLeader));
+
+        Assert.Null(new LeaderCheck(script.Core, leader: 3).CheckHistory(new LeaderHistory(2, Z(2, 7), default, EpochGaps.None)));
+        Assert.False(script.Core.Guard.Has(HistoryTraits.RefusedLeader));
+    }
+
+    private static void Describe(ScriptLink link, LeaderHistory history) =>
+        link.Hears($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
+
     private static ZabOptions Extended(ZabOptions options) => options with { ProtocolVersion = LearnerInfo.ExtendedVersion };
 
     /// <summary>Server 1 of three, just started.</summary>

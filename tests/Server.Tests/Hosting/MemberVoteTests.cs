@@ -4,7 +4,9 @@ using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Consensus.World;
 using Coordination.Server.Tests.Storage;
+using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -15,6 +17,7 @@ public sealed class MemberVoteTests
 
     private static readonly Zxid Last = Zxid.Create(3, 10);
     private static readonly EpochGaps Gaps = EpochGaps.None.With(Zxid.Zero, 3, time: 1000);
+    private static readonly EpochGaps OtherGaps = EpochGaps.None.With(Zxid.Zero, 3, time: 2000);
 
     private static StorageOptions Options =>
         new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
@@ -48,24 +51,113 @@ public sealed class MemberVoteTests
         disk.Put(Permission, []);
         ZabStart start = Start(disk);
         Assert.Equal((true, Last), (start.IsTrusted, start.Last));
-        Assert.NotNull(start.Record!.Value.Gaps.FindFork(EpochGaps.None.With(Zxid.Zero, 3, time: 2000)));
+        Assert.NotNull(start.Record!.Value.Gaps.FindFork(OtherGaps));
         Assert.Null(start.Record.Value.Gaps.FindFork(Gaps));
     }
 
+    [Fact]
+    public void Taking_a_rejection_back_restores_the_whole_record()
+    {
+        SimulatedDisk disk = Member(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut);
+        disk.Put(Permission, []);
+        ZabStart rejected = Start(disk);
+        CoreScript script = new(sid: 1, voters: 3, starts: start => rejected with { Configuration = start.Configuration });
+        script.Core.Guard.Set(HistoryTraits.Copy, isSet: true);
+        new CommitRecordFile(disk, Options).Write(script.Core.Guard.Record);
+
+        new ResyncFile(disk, Options).Remove();
+        ZabStart undone = Start(disk);
+        CommitRecord record = undone.Record!.Value;
+        Assert.Equal((true, false, Last), (undone.IsTrusted, undone.MayDiscard, record.Committed));
+        Assert.Equal(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut, record.Traits);
+        Assert.NotNull(record.Gaps.FindFork(OtherGaps));
+    }
+
+    [Fact]
+    public void A_rejected_record_goes_with_its_history_wherever_the_power_fails()
+    {
+        bool isDone = false;
+        for (int step = 1; !isDone; step++)
+        {
+            SimulatedDisk disk = Member(HistoryTraits.RefusedLeader);
+            disk.Put(Permission, []);
+            Exception? crash = Record.Exception(() =>
+            {
+                using var store = MemberStore.Open(disk, Options);
+                _ = store.Recover(1 << 20);
+                disk.CrashAt = disk.Operations + step;
+                _ = store.Install(new RecoveredState(new DataTree(), [], Zxid.Create(3, 5)));
+            });
+            isDone = crash is null;
+            Assert.True(crash is null or SimulatedCrashException, crash?.ToString());
+
+            ZabStart start = Start(disk.AfterCrash(new Random(step), 0.5));
+            (Zxid, HistoryTraits) expected = start.IsTrusted ? (Zxid.Zero, HistoryTraits.Copy) : (Last, HistoryTraits.RefusedLeader);
+            CommitRecord record = (start.Rejected ?? start.Record)!.Value;
+            Assert.Equal(expected, (record.Committed, record.Traits));
+            Assert.True(start.IsTrusted || !isDone);
+        }
+    }
+
+    /// <summary>Step 4 of "Keep one member's history" in docs/repair.md.</summary>
+    [Fact]
+    public void A_rejected_history_is_kept_after_all_if_the_operator_deletes_the_record()
+    {
+        SimulatedDisk disk = Member(HistoryTraits.RefusedLeader);
+        disk.Put(Permission, []);
+        Assert.False(Start(disk).IsTrusted);
+
+        disk.Delete(Path.Combine(Options.SnapshotFiles, CommitRecordFile.Name));
+        disk.Put(Permission, []);
+        ZabStart start = Start(disk);
+        Assert.Equal((true, Last), (start.IsTrusted, start.Last));
+    }
+
+    [Fact]
+    public void A_damaged_member_that_was_kept_out_for_foreign_data_salvages_its_history()
+    {
+        SimulatedDisk disk = Member(HistoryTraits.KeptOut);
+        new ResyncFile(disk, Options).Write("damaged");
+        disk.Put(Permission, []);
+        ZabStart start = Start(disk);
+        Assert.Equal((true, Last), (start.IsTrusted, start.Last));
+    }
+
+    /// <summary>Apache ZooKeeper and release 0.1.1 record no match.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_tree_that_contradicts_its_digest_votes_only_if_the_running_member_saw_that_or_the_loss_is_accepted(bool wasSeen)
+    public void A_tree_that_contradicts_a_digest_that_it_matched_votes_only_if_the_loss_is_accepted(bool hadMatched)
     {
-        SimulatedDisk disk = Member(wasSeen ? HistoryTraits.DisputedDigest : HistoryTraits.None, hasWrongDigest: true);
-        Assert.Equal(wasSeen, Start(disk).IsTrusted);
+        SimulatedDisk disk = Member(HistoryTraits.None, hasWrongDigest: true, hadMatched ? Last : Zxid.Zero);
+        Assert.Equal(!hadMatched, Start(disk).IsTrusted);
 
         disk.Put(Permission, []);
         for (int restarts = 0; restarts < 2; restarts++)
         {
             ZabStart start = Start(disk);
-            Assert.Equal((true, Last, HistoryTraits.DisputedDigest), (start.IsTrusted, start.Last, start.Record?.Traits));
+            Assert.Equal((true, Last), (start.IsTrusted, start.Last));
         }
+    }
+
+    /// <summary>Transactions 11 and 12 have wrong digests. Only 11 is known to be committed.</summary>
+    [Theory]
+    [InlineData(0u, true)]
+    [InlineData(10u, true)]
+    [InlineData(11u, false)]
+    public void A_digest_in_the_log_that_the_running_tree_never_matched_costs_no_vote(uint matched, bool votes)
+    {
+        SimulatedDisk disk = Member(HistoryTraits.None);
+        using (var store = MemberStore.Open(disk, Options))
+        {
+            _ = store.Recover(1 << 20);
+            byte[] versionAndDigest = [0, 0, 0, 2, 1, 2, 3, 4, 5, 6, 7, 8];
+            store.AppendAndFlush(Entries.Batch(Last.Next.Value, 2, zxid => [.. Entries.Error(zxid), .. versionAndDigest]));
+            Zxid matchedAt = matched == 0 ? Zxid.Zero : Zxid.Create(3, matched);
+            store.Commits.Write(CommitRecord.None with { Committed = Last.Next, MatchedAt = matchedAt });
+        }
+
+        Assert.Equal(votes, Start(disk).IsTrusted);
     }
 
     private static ZabStart Start(SimulatedDisk disk)
@@ -75,14 +167,14 @@ public sealed class MemberVoteTests
     }
 
     /// <summary>Has ten committed transactions of epoch 3, and a snapshot of the last one.</summary>
-    private static SimulatedDisk Member(HistoryTraits traits, bool hasWrongDigest = false)
+    private static SimulatedDisk Member(HistoryTraits traits, bool hasWrongDigest = false, Zxid matchedAt = default)
     {
         SimulatedDisk disk = new();
         using var store = MemberStore.Open(disk, Options);
         _ = store.Recover(1 << 20);
         store.SaveEpochs(3, 3);
         store.AppendAndFlush(Entries.Batch(Zxid.Create(3, 1).Value, 10, Entries.Error));
-        store.Commits.Write(CommitRecord.None with { Committed = Last, Gaps = Gaps, Traits = traits }, sync: true);
+        store.Commits.Write(CommitRecord.None with { Committed = Last, Gaps = Gaps, Traits = traits, MatchedAt = matchedAt }, sync: true);
         store.Roll();
         using SnapshotFileWriter file = store.Engine.BeginSnapshot(Last);
         file.Append(Entries.EmptyTree());

@@ -20,7 +20,8 @@ internal sealed partial class WorldRules
         if (vote.State != PeerState.Looking || vote.Leader != server.Sid || !_candidacies.Add((vote.Leader, vote.Zxid, vote.PeerEpoch)))
             return;
         int epoch = server.DurableEpoch(EpochFiles.CurrentName);
-        if (vote.Zxid != MayTell(server) || vote.PeerEpoch != epoch)
+        bool showsFiles = server.Condition.IsSetAside && epoch == 0 && vote.PeerEpoch == 1;
+        if (vote.Zxid != MayTell(server) || (vote.PeerEpoch != epoch && !showsFiles))
         {
             throw new ViolationException(
                 "Z2", $"{server} stands for election with {vote.Zxid} and epoch {vote.PeerEpoch}, its disk has {MayTell(server)} and {epoch}");

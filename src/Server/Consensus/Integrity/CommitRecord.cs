@@ -18,10 +18,10 @@ internal readonly record struct CommitRecord(Zxid Committed, Guid Id, Zxid Chose
     public HistoryTraits Traits { get; init; }
 
     /// <summary>
-    /// Whether the running tree matched the last digest, so that a mismatch at startup shows changed files. Nothing is known about that for
-    /// the files of Apache ZooKeeper or release 0.1.0, or after an operator has accepted a loss.
+    /// The last transaction whose digest the running tree matched, or zero. A mismatch there at startup shows changed files, whereas a
+    /// later digest may be a wrong leader's. Apache ZooKeeper and releases up to 0.1.1 do not record it.
     /// </summary>
-    public bool ExpectsDigestToMatch => Committed > Zxid.Zero && !Traits.HasFlag(HistoryTraits.DisputedDigest);
+    public Zxid MatchedAt { get; init; }
 }
 
 /// <summary>Facts about a member's history that must outlast a restart. They can become false again, so each change is fsynced.</summary>
@@ -30,12 +30,12 @@ internal enum HistoryTraits
 {
     None = 0,
 
-    /// <summary>The member has refused a leader's history, and has not been part of an ensemble since.</summary>
+    /// <summary>The member has refused a leader that lacks its history, and has accepted no leader since.</summary>
     RefusedLeader = 1,
 
     /// <summary>The tree came from another member's snapshot, and has not matched the trees of all voters since.</summary>
     Copy = 2,
 
-    /// <summary>The running tree did not match the last digest in the log. That digest cannot show that the files have changed.</summary>
-    DisputedDigest = 4,
+    /// <summary>The member has refused a leader for its history or for foreign data, and has not served since.</summary>
+    KeptOut = 4,
 }

@@ -26,6 +26,15 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
     /// <summary>Whether an operator has accepted the loss of the local history, and the member has not served since.</summary>
     public bool MayDiscard { get; set; }
 
+    /// <summary>
+    /// The record of a history that an operator has given up. It does not bind this member, but stays on disk until a snapshot replaces
+    /// that history, so that the operator can take the decision back.
+    /// </summary>
+    public CommitRecord? Rejected { get; set; }
+
+    /// <inheritdoc cref="CommitRecord.MatchedAt"/>
+    public Zxid MatchedAt { get; set; } = start.MatchedAt;
+
     /// <summary>Whether the quarantine folder has reached its limit.</summary>
     public bool IsQuarantineFull => _quarantineRoom <= 0;
 
@@ -34,11 +43,15 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
     {
         get
         {
+            if (Rejected is { } rejected)
+                return rejected;
+
             History history = peer.History;
             Zxid committed = peer.IsTrusted && history.Persisted < history.Agreed ? history.Persisted : history.Agreed;
+            CommitRecord record = new(committed, Guid.Empty, Zxid.Zero, Gaps) { Traits = _traits, MatchedAt = MatchedAt };
             return _identity.Id != Guid.Empty && _identity.ChosenAt <= committed
-                ? new CommitRecord(committed, _identity.Id, _identity.ChosenAt, Gaps) { Traits = _traits }
-                : new CommitRecord(committed, Guid.Empty, Zxid.Zero, Gaps) { Traits = _traits };
+                ? record with { Id = _identity.Id, ChosenAt = _identity.ChosenAt }
+                : record;
         }
     }
 
@@ -73,13 +86,13 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
         peer.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.Suspect, peer.Outbox.Log.Entries.Count, Reason: reason));
     }
 
-    /// <summary>A leader's snapshot has replaced the local files.</summary>
-    public void Replaced()
+    /// <summary>A leader's snapshot has replaced the local files. Its file has the digest of the tree that was written.</summary>
+    public void Replaced(Zxid snapshot)
     {
         if (IsSuspect)
             _quarantineRoom--;
         IsSuspect = false;
-        _traits = HistoryTraits.Copy;
+        (_traits, MatchedAt, Rejected) = (HistoryTraits.Copy, snapshot, null);
     }
 
     /// <summary>Reports a lasting problem, at most once a minute for each server.</summary>

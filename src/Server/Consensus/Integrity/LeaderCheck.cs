@@ -38,12 +38,15 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
         if (history.Epoch == 0)
             return null;
         if (history.Epoch >= peer.Epochs.Current)
+        {
+            // An established leader that has this member's history ends an earlier refusal, even if the synchronization then fails.
+            peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: false);
             return history.Last < Agreed ? Lacks(history.Last) : null;
+        }
 
         // The leader may only have been deposed a moment ago, so this is no reason to refuse it in later elections.
         string why = $"it leads epoch {history.Epoch} and lacks the later epoch {peer.Epochs.Current}, with transactions up to {peer.History.Last}";
-        peer.Guard.Report(PeerTraceKind.LeaderRefused, leader, why);
-        return StayOut(why);
+        return ReportRefusal(why);
     }
 
     /// <summary>The learner is about to ask for the history.</summary>
@@ -104,13 +107,20 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
     private string Refuse(string why)
     {
         peer.Votes.Shun(peer.Election.Current);
+        return ReportRefusal(why);
+    }
+
+    // Only this report tells the operator that accept-data-loss gives up the history, so only it selects that meaning.
+    private string ReportRefusal(string why)
+    {
         peer.Guard.Report(PeerTraceKind.LeaderRefused, leader, why);
+        peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: true);
         return StayOut(why);
     }
 
     private string StayOut(string why)
     {
-        peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: true);
+        peer.Guard.Set(HistoryTraits.KeptOut, isSet: true);
         return why;
     }
 }

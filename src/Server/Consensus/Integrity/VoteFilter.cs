@@ -18,10 +18,16 @@ internal sealed class VoteFilter(ZabPeer peer)
     private readonly Dictionary<long, long> _epochs = [];
 
     /// <summary>Adds this member's identity to a notification. Apache ZooKeeper and release 0.1.0 ignore it.</summary>
-    public ElectionNotification Stamp(in ElectionNotification notification) =>
-        peer.Options.ProtocolVersion >= LearnerInfo.ExtendedVersion
-            ? notification with { Extension = peer.Guard.Identity.Format() }
-            : notification;
+    public ElectionNotification Stamp(in ElectionNotification notification)
+    {
+        if (peer.Options.ProtocolVersion < LearnerInfo.ExtendedVersion)
+            return notification;
+
+        // Without a vote, only the epoch shows empty members that this one has history, and a former standalone server is in epoch 0.
+        bool hidesHistory = notification.Zxid == Vote.Untrusted && notification.PeerEpoch == 0
+            && (peer.Guard.IsSuspect || peer.History.Agreed > Zxid.Zero);
+        return notification with { Extension = peer.Guard.Identity.Format(), PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch };
+    }
 
     /// <summary>Whether a notification may be counted and answered as usual.</summary>
     public bool Admits(long sid, in ElectionNotification notification)
@@ -58,7 +64,7 @@ internal sealed class VoteFilter(ZabPeer peer)
 
         // If the other ensemble has a leader and this member has none, this member is the one that is kept out.
         if (!isLooking && !peer.Status.IsEstablished)
-            peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: true);
+            peer.Guard.Set(HistoryTraits.KeptOut, isSet: true);
         peer.Election.SetReachable(sid, isReachable: false, peer.Now);
         _foreign.TryAdd(sid, 0);
         if (!isLooking || peer.Now < _foreign[sid])

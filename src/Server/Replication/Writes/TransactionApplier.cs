@@ -1,6 +1,5 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Operations;
 using Coordination.Server.Tree;
 using Coordination.Server.Sessions;
@@ -93,13 +92,14 @@ internal sealed class TransactionApplier(
         if (transaction.Digest is not { } digest)
             return;
 
-        bool differs = digest != applied.State.Tree.Digest;
-        context.Ensemble!.Guard.Set(HistoryTraits.DisputedDigest, differs);
-        if (!differs)
+        Zxid zxid = transaction.Header.Zxid;
+        if (digest == applied.State.Tree.Digest)
+        {
+            context.Ensemble!.Guard.MatchedAt = zxid;
             return;
+        }
 
         context.Statistics.DigestMismatches++;
-        Zxid zxid = transaction.Header.Zxid;
         string detail = $"after {zxid} the tree's digest is {applied.State.Tree.Digest:x}, but the transaction records {digest:x}";
         context.Trace(TraceKind.DigestMismatch, zxid.Value, detail);
         if (serving.Status is not { IsEstablished: true, LeaderIsOwn: true } || zxid.Epoch != serving.Status.Epoch)
@@ -107,6 +107,6 @@ internal sealed class TransactionApplier(
 
         if (context.Options.StopOnDigestMismatch)
             throw new InvariantException($"The local tree differs from the leader's: {detail}.");
-        context.Ensemble.Digests.Mismatch();
+        context.Ensemble!.Digests.Mismatch();
     }
 }

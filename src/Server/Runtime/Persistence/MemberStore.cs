@@ -65,6 +65,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <inheritdoc/>
     public bool IsSnapshotDue => Engine.IsSnapshotDue;
 
+    private bool IsRejected => Engine.Unusable == RejectedHistory.Reason;
+
     /// <exception cref="StorageException">The data is damaged or inconsistent. The message says what to do.</exception>
     public static MemberStore Open(IDisk disk, StorageOptions options)
     {
@@ -185,9 +187,10 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     public ZabStart StartOf(RecoveredMember found, QuorumConfiguration members, QuorumConfiguration? proposed) =>
         new(found.State.LastZxid, found.AcceptedEpoch, found.CurrentEpoch, members, proposed, found.Recent, IsTrusted)
         {
-            Record = _record,
+            Record = IsRejected ? CommitRecord.None : _record,
+            Rejected = IsRejected ? _record : null,
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
-            MayDiscard = AcceptedLoss is not null || Engine.Unusable == RejectedHistory.Reason,
+            MayDiscard = AcceptedLoss is not null || IsRejected,
             QuarantineRoom = _quarantine.Room,
         };
 
@@ -211,14 +214,12 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             return null;
         }
 
-        if (!state.LastDigestMatched && _options.RepairsDamage && _record.ExpectsDigestToMatch)
+        if (_options.RepairsDamage && _record.MatchedAt > Zxid.Zero && state.MismatchSince is { } since && since <= _record.MatchedAt)
         {
-            Engine.SetAside($"its tree at {state.LastZxid} does not match the digest in its own files");
+            Engine.SetAside($"its tree at {since} does not match the digest in its own files");
             return null;
         }
 
-        if (!state.LastDigestMatched)
-            _record = _record with { Traits = _record.Traits | HistoryTraits.DisputedDigest };
         if (found.Snapshot is null && IsTrusted)
         {
             using SnapshotFileWriter file = Engine.BeginSnapshot(state.LastZxid);

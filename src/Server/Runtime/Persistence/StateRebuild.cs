@@ -102,7 +102,9 @@ internal static class StateRebuild
             Reach = trailer.HasDigest ? trailer.DigestZxid : Zxid.Zero,
 
             // The digest of a fuzzy snapshot describes a later tree.
-            LastDigestMatched = !trailer.HasDigest || trailer.DigestZxid != file.Last || (ulong)trailer.Digest == loaded.Tree.Digest,
+            MismatchSince = trailer.HasDigest && trailer.DigestZxid == file.Last && (ulong)trailer.Digest != loaded.Tree.Digest
+                ? file.Last
+                : null,
         };
     }
 

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Integrity;
 
 namespace Coordination.Server.Storage;
 
@@ -106,6 +107,9 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
 
     private void Expose(Zxid last)
     {
+        // The record of a rejected history would make the member refuse the leader again.
+        if (_resync.Reason == RejectedHistory.Reason)
+            new CommitRecordFile(disk, options).Replace(CommitRecord.None with { Traits = HistoryTraits.Copy });
         if (_resync.Slot is { } slot)
             _quarantine.MoveAll(slot);
 
