@@ -110,7 +110,7 @@ internal static class CatchUpUnderLoad
             }
         }
 
-        void Write()
+        void KeepWriting()
         {
             for (long count = 1; !served.IsSet; count++)
             {
@@ -123,7 +123,7 @@ internal static class CatchUpUnderLoad
             }
         }
 
-        Parallel.Invoke(Write, AwaitFollower);
+        Parallel.Invoke(KeepWriting, AwaitFollower);
         outcome.MegabytesRead.Add((ProcessUsage.BytesReadBy(leader.Id) - readBefore) / 1e6);
         ensemble.AwaitFollower(follower);
     }
