@@ -68,21 +68,17 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
 
     private void WriteNew(string temporary, IReadOnlyDictionary<string, string?> keys)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        // Without WriteThrough, a power failure can leave the new name with no content.
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.WriteThrough };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var stream = new FileStream(temporary, options);
         if (!OperatingSystem.IsWindows() && File.Exists(path))
             File.SetUnixFileMode(stream.SafeFileHandle, File.GetUnixFileMode(path));
-        using (var writer = new Utf8JsonWriter(stream, new() { Indented = true }))
-        {
-            writer.WriteStartObject();
-            foreach ((string key, string? value) in keys.OrderBy(static p => p.Key, StringComparer.Ordinal))
-                writer.WriteString(key, value);
-            writer.WriteEndObject();
-        }
-
-        // Without this, a power failure can leave the new name with no content.
-        stream.Flush(flushToDisk: true);
+        using var writer = new Utf8JsonWriter(stream, new() { Indented = true });
+        writer.WriteStartObject();
+        foreach ((string key, string? value) in keys.OrderBy(static p => p.Key, StringComparer.Ordinal))
+            writer.WriteString(key, value);
+        writer.WriteEndObject();
     }
 }

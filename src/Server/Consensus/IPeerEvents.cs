@@ -38,7 +38,7 @@ internal interface IPeerEvents
 
     /// <summary>
     /// Leader or observer master: a learner has forwarded a request. The requests of one link must be answered in order. An observer master
-    /// calls <see cref="ZabPeer.PassOn(PeerLink, Zxid, ReadOnlySpan{byte}, ReadOnlySpan{byte})"/>.
+    /// calls <see cref="Roles.FollowingRole.PassOn(PeerLink, Zxid, ReadOnlySpan{byte}, ReadOnlySpan{byte})"/>.
     /// </summary>
     void Requested(PeerLink learner, in QuorumPacketView packet);
 
@@ -46,8 +46,8 @@ internal interface IPeerEvents
     void Touched(PeerLink learner, ReadOnlySpan<byte> touches);
 
     /// <summary>
-    /// Leader or observer master: a client has reconnected to a learner. The leader replies with <see cref="ZabPeer.AnswerRevalidation"/>,
-    /// and an observer master calls <see cref="ZabPeer.PassOn(PeerLink, RevalidateRequest)"/>.
+    /// Leader or observer master: a client has reconnected to a learner. The leader replies with <see cref="ZabOutbox.AnswerRevalidation"/>,
+    /// and an observer master calls <see cref="Roles.FollowingRole.PassOn(PeerLink, RevalidateRequest)"/>.
     /// </summary>
     void RevalidationAsked(PeerLink learner, RevalidateRequest request);
 

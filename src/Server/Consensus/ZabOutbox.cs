@@ -34,6 +34,18 @@ internal sealed class ZabOutbox
         Dirty.Add(link);
     }
 
+    /// <summary>Tells a learner whether a session is valid.</summary>
+    public void AnswerRevalidation(PeerLink link, RevalidateResponse response)
+    {
+        if (link.IsOver)
+            return;
+
+        var writer = new JuteWriter(link.Output);
+        link.Learner!.Answer(ref writer, response);
+        writer.Flush();
+        MarkDirty(link);
+    }
+
     public void Clear()
     {
         foreach (PeerLink link in Dirty)

@@ -29,18 +29,6 @@ internal sealed partial class ZabPeer
     /// </summary>
     public void ConfirmSync(PeerLink? link) => RequireLeading().ConfirmSync(link);
 
-    /// <summary>Leader: tells a learner whether a session is valid.</summary>
-    public void AnswerRevalidation(PeerLink link, RevalidateResponse response)
-    {
-        if (link.IsOver)
-            return;
-
-        var writer = new JuteWriter(link.Output);
-        link.Learner!.Answer(ref writer, response);
-        writer.Flush();
-        Outbox.MarkDirty(link);
-    }
-
     /// <summary>Leader: disconnects a learner whose requests cannot be queued any longer.</summary>
     public void GiveUp(PeerLink learner, string why)
     {
@@ -93,18 +81,8 @@ internal sealed partial class ZabPeer
         return true;
     }
 
-    /// <summary>Observer master: forwards an observer's request to the leader.</summary>
-    /// <param name="observer">The observer's link.</param>
-    /// <param name="asOf">For a Coordination leader: see <see cref="OwnPackets.PutAsOf"/>.</param>
-    /// <param name="request">The request, including its <see cref="ForwardedRequestHeader"/>.</param>
-    /// <param name="identities">The client's identities, still serialized.</param>
-    public void PassOn(PeerLink observer, Zxid asOf, ReadOnlySpan<byte> request, ReadOnlySpan<byte> identities) =>
-        RequireMaster().PassOn(observer, asOf, request, identities);
-
-    /// <summary>Observer master: forwards an observer's session revalidation to the leader.</summary>
-    public void PassOn(PeerLink observer, RevalidateRequest request) => RequireMaster().PassOn(observer, request);
-
-    private FollowingRole RequireMaster() =>
+    /// <summary>The role that forwards the requests of this member's observers.</summary>
+    public FollowingRole RequireMaster() =>
         _role as FollowingRole ?? throw new InvariantException(
             $"The operation requires an observer master, but this server is {_role.State}.");
 

@@ -142,7 +142,7 @@ public sealed class LeaderRelayTests
         followers[0].Hears("Ping 0x100000000 0000000000000007000003E8", "Revalidate -1 000000000000000900000BB8");
         Assert.Contains("touches 0000000000000007000003E8", script.Told);
         Assert.Contains("revalidate 9", script.Told);
-        script.Turn(core => core.AnswerRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
+        script.Turn(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
         Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].Says());
     }
 
@@ -155,7 +155,7 @@ public sealed class LeaderRelayTests
         followers[0].Hears(
             "Revalidate -1 0000000000000007000003E8", "Revalidate -1 0000000000000008000003E8", "Revalidate -1 0000000000000007000003E8");
         foreach (long session in new[] { 7L, 7L, 8L })
-            script.Turn(core => core.AnswerRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
+            script.Turn(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
         Assert.Equal(
             ["Revalidate -1 000000000000000701", "Revalidate -1 000000000000000801", "Revalidate -1 000000000000000701"], followers[0].Says());
     }

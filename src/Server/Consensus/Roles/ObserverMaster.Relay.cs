@@ -87,7 +87,7 @@ internal sealed partial class ObserverMaster
             return false;
 
         Inform();
-        peer.AnswerRevalidation(observer.Link, response);
+        peer.Outbox.AnswerRevalidation(observer.Link, response);
         return true;
     }
 

@@ -55,7 +55,7 @@ internal sealed class LearnerRequests(
         {
             _revalidations.Dequeue();
             if (applied.TryGetLiveSession(next.Request.SessionId, out _))
-                context.Ensemble!.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
+                context.Ensemble!.Outbox.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
             else
                 syncs.ConfirmLeader(new SessionQuery(next.Request, Link: null, Password: null, next.Learner));
         }
@@ -70,7 +70,7 @@ internal sealed class LearnerRequests(
         if (applied.TryGetLiveSession(request.SessionId, out _))
             Revalidate(learner, request);
         else
-            context.Ensemble!.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
+            context.Ensemble!.Outbox.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
     }
 
     public void TakeHeldBack()

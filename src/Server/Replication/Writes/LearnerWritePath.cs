@@ -55,7 +55,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         if (!serving.Status.LeaderIsOwn && (isLate || header.Type == OpCode.Auth))
             RelayAsFailure(observer, header);
         else
-            context.Ensemble!.PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);
+            context.Ensemble!.RequireMaster().PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);
     }
 
     public void Relay(PeerLink observer, RevalidateRequest request)
@@ -63,7 +63,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         if (connections.TryGet(request.SessionId, out ClientLink? link))
             connections.CloseMoved(link, $"observer {observer.Sid}");
         NoteMove(request.SessionId, observer.Sid);
-        context.Ensemble!.PassOn(observer, request);
+        context.Ensemble!.RequireMaster().PassOn(observer, request);
     }
 
     public void NoteMove(long session, long sid)
@@ -115,6 +115,6 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         BinaryPrimitives.WriteInt32BigEndian(request[12..], (int)OpCode.Delete);
         BinaryPrimitives.WriteInt32BigEndian(request[16..], 0);
         BinaryPrimitives.WriteInt32BigEndian(request[20..], -1);
-        context.Ensemble!.PassOn(observer, QuorumPacketWriter.NoZxid, request, [0xFF, 0xFF, 0xFF, 0xFF]);
+        context.Ensemble!.RequireMaster().PassOn(observer, QuorumPacketWriter.NoZxid, request, [0xFF, 0xFF, 0xFF, 0xFF]);
     }
 }

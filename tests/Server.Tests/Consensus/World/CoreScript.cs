@@ -150,7 +150,7 @@ internal sealed class CoreScript : IPeerEvents
     {
         Told.Add($"request {Convert.ToHexString(packet.Data)}");
         if (Core.Status.State == PeerState.Following)
-            Core.PassOn(learner, packet.Zxid, packet.Data, packet.AuthInfo);
+            Core.RequireMaster().PassOn(learner, packet.Zxid, packet.Data, packet.AuthInfo);
     }
 
     void IPeerEvents.Touched(PeerLink learner, ReadOnlySpan<byte> touches) => Told.Add($"touches {Convert.ToHexString(touches)}");
@@ -159,7 +159,7 @@ internal sealed class CoreScript : IPeerEvents
     {
         Told.Add($"revalidate {request.SessionId:x}");
         if (Core.Status.State == PeerState.Following)
-            Core.PassOn(learner, request);
+            Core.RequireMaster().PassOn(learner, request);
     }
 
     void IPeerEvents.LearnerLost(PeerLink learner) => Told.Add($"lost {learner.Sid}");
