@@ -86,7 +86,7 @@ internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeSce
         {
             HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
             builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:Coordination", scene.Server)]);
-            builder.AddCoordination().AddConfiguration(scene.Root.Value).AddLiveOptions<T>(section);
+            builder.AddCoordination().AddConfiguration(scene.Root.Value, static source => source.ReloadDelay = TimeSpan.Zero).AddLiveOptions<T>(section);
             return builder.Build();
         },
         static host => host.Services.GetRequiredService<IObservable<T>>());
