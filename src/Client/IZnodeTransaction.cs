@@ -33,6 +33,12 @@ public interface IFenced
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns><see langword="true"/> if ownership is confirmed; <see langword="false"/> if it is lost or cannot be confirmed.</returns>
     ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Creates a source that is canceled when ownership is lost or the caller's token is canceled.</summary>
+    /// <param name="cancellationToken">The caller's token.</param>
+    /// <returns>The source, whose token is the one to pass to the protected work. Dispose it when the work ends.</returns>
+    CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, HandleLostToken);
 }
 
 /// <summary>A set of writes that the server applies atomically: all of them or none. Add the operations, then commit once.</summary>
