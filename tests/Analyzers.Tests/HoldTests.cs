@@ -1,6 +1,6 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>COORD001 and COORD003.</summary>
+/// <summary>COORD001, COORD003 and COORD006.</summary>
 public sealed class HoldTests
 {
     [Theory]
@@ -60,6 +60,7 @@ public sealed class HoldTests
     [Theory]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Task.Delay(1, hold.HandleLostToken);")]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Other(hold.FencingToken);")]
+    [InlineData("await using var hold = await mutex.AcquireAsync(); using var work = hold.CreateLinkedTokenSource(); await Other(work.Token);")]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await client.BeginTransaction().GuardedBy(hold).CommitAsync();")]
     [InlineData("await using var lease = await semaphore.AcquireAsync(); await client.BeginTransaction().GuardedBy(lease).CommitAsync();")]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Other(hold);")]
@@ -68,4 +69,12 @@ public sealed class HoldTests
     [InlineData("var hold = await mutex.AcquireAsync(); hold.Dispose(); await Other();")]
     [InlineData("await using var run = await job.TryBeginAsync(); if (run is not null) await run.CompleteAsync();")]
     public async Task Work_that_can_detect_a_lost_handle_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+
+    [Theory]
+    [InlineData("CancellationTokenSource.CreateLinkedTokenSource(hold.HandleLostToken)")]
+    [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken)")]
+    [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken, hold.ReleaseRequestedToken)")]
+    public async Task A_source_that_is_linked_through_the_thread_pool_is_reported(string link) => Assert.Equal(
+        ["COORD006 hold.HandleLostToken"],
+        await Snippet.ReportsAsync($"await using var hold = await mutex.AcquireAsync(); using var work = {link};"));
 }

@@ -47,6 +47,18 @@ public sealed class RecipeCommandTests : IAsyncLifetime
         Assert.Empty(result.Expect(ExitCodes.Timeout, "held by 'first'").Bytes);
     }
 
+    [Fact]
+    public async Task Lock_names_the_path_with_its_chroot()
+    {
+        await using IDistributedLockHandle held = await _tool.Client.CreateLock("/shop/locks/orders/100%25").AcquireAsync();
+
+        CommandResult result = await _tool.RunAsync(
+            "lock", "orders/100%", "--server", $"{_tool.Server.ConnectionString}/shop/", "--timeout", "0", "--", Program);
+
+        result.Expect(ExitCodes.Timeout, "The lock 'orders/100%' at /shop/locks/orders/100%25 was not free");
+        Assert.DoesNotContain("warning", result.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(127, "'no-such-program' was not found", "job", "--", "no-such-program")]
     [InlineData(127, "sh -c", "job", "--", "echo hello")]

@@ -56,6 +56,24 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
     }
 
     [Fact]
+    public async Task Leaving_waits_for_a_participant_that_entered_an_open_barrier()
+    {
+        IDistributedDoubleBarrier barrier = _one.CreateDoubleBarrier(Path, 2);
+        IBarrierStay[] first = await Task.WhenAll(barrier.EnterAsync().AsTask(), barrier.EnterAsync().AsTask()).WaitAsync(Hang.Limit);
+        IBarrierStay third = await barrier.EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await first[0].DisposeAsync();
+
+        await Assert.ThrowsAsync<TimeoutException>(async () => await first[1].LeaveAsync(TimeSpan.Zero));
+
+        // The round lasts while the third participant is inside, although those that opened it are gone.
+        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        IBarrierStay fourth = await barrier.EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await Assert.ThrowsAsync<TimeoutException>(async () => await third.LeaveAsync(TimeSpan.Zero));
+        await fourth.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
+        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+    }
+
+    [Fact]
     public async Task A_participant_that_times_out_or_loses_its_session_is_not_counted()
     {
         IDistributedDoubleBarrier ours = _one.CreateDoubleBarrier(Path, 2);

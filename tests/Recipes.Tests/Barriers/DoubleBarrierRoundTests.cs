@@ -55,6 +55,62 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         Assert.Empty(_world.Tree.Children(Path));
     }
 
+    /// <summary>The leaving participant has found no other inside, and is about to delete its znode.</summary>
+    [Fact]
+    public async Task Leaving_waits_for_a_participant_that_enters_meanwhile()
+    {
+        FakeClient first = _world.NewClient();
+        IBarrierStay stay = await first.CreateDoubleBarrier(Path, 1).EnterAsync();
+        IBarrierStay? late = null;
+        first.BeforeGuaranteedDelete = async () => late ??= await _world.NewClient().CreateDoubleBarrier(Path, 1).EnterAsync();
+
+        await Assert.ThrowsAsync<TimeoutException>(async () => await stay.LeaveAsync(TimeSpan.Zero));
+
+        await late!.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
+    }
+
+    [Fact]
+    public async Task A_late_participant_waits_for_the_next_round_if_the_round_ends_before_it_is_admitted()
+    {
+        IDistributedDoubleBarrier barrier = _world.NewClient().CreateDoubleBarrier(Path, 2);
+        IBarrierStay[] stays = await Task.WhenAll(barrier.EnterAsync().AsTask(), barrier.EnterAsync().AsTask()).WaitAsync(Hang.Limit);
+        FakeClient late = _world.NewClient();
+        Task? leaving = null;
+        late.Before = (step, _, _) =>
+            step == "multi" ? leaving ??= Task.WhenAll(stays.Select(static stay => stay.LeaveAsync().AsTask())) : Task.CompletedTask;
+
+        Task entering = late.CreateDoubleBarrier(Path, 2).EnterAsync(TimeSpan.Zero).AsTask();
+
+        await Assert.ThrowsAsync<TimeoutException>(() => entering);
+        Assert.True(leaving!.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task Surplus_participants_never_deadlock_over_many_rounds()
+    {
+        int entries = 0;
+        using var enough = new CancellationTokenSource();
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(RunAsync))).WaitAsync(Hang.Limit);
+
+        await RecipeWorld.UntilChildrenAsync(_world.NewClient(), Path, 0);
+
+        async Task RunAsync()
+        {
+            IDistributedDoubleBarrier barrier = _world.NewClient().CreateDoubleBarrier(Path, 2);
+            try
+            {
+                while (Interlocked.Increment(ref entries) < 600)
+                    await (await barrier.EnterAsync(cancellationToken: enough.Token)).LeaveAsync();
+                await enough.CancelAsync();
+            }
+            catch (OperationCanceledException) when (enough.IsCancellationRequested)
+            {
+                // The last participant has no partner.
+            }
+        }
+    }
+
     [Fact]
     public async Task Closing_a_round_keeps_the_data_of_the_barriers_znode()
     {

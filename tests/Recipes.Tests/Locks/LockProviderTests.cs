@@ -1,6 +1,8 @@
 using Coordination.Client;
 using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -31,5 +33,42 @@ public sealed class LockProviderTests
         Assert.Throws<ArgumentOutOfRangeException>(() => locks.CreateSemaphoreAt("/x", 0));
         Assert.Throws<ArgumentException>(() => locks.CreateCompositeLock());
         Assert.Throws<ArgumentException>(() => locks.CreateCompositeLockAt());
+    }
+
+    [Theory]
+    [InlineData("/orders/7", "/locks/%/orders/7")]
+    [InlineData("orders/7/", "/locks/orders/7/%")]
+    [InlineData("orders//7", "/locks/orders/%/7")]
+    public async Task A_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
+    {
+        await using var world = new FakeWorld();
+        var log = new FakeLogCollector();
+        var context = new RecipeContext(world.NewClient(), new FakeLogger(log), RecipeMetrics.Shared, TimeProvider.System);
+        var locks = new DistributedLockProvider(context, new());
+        locks.CreateLock("orders/7");
+        Assert.Empty(log.Problems());
+
+        await using IDistributedLockHandle handle = await locks.CreateLock(name).AcquireAsync();
+        locks.CreateSemaphore("/other", 2);
+
+        Assert.Equal(path, handle.HolderPath!.Value.Parent.Value);
+        Assert.Contains($"maps to {path}, not to /locks/orders/7.", Assert.Single(log.Problems()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_link_drops_the_reply_of_an_acquisition_under_an_existing_parent()
+    {
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedLink link = server.OpenLink();
+        await using CoordinationClient client = Frozen.CreateClient(link.ConnectionString);
+        await client.CreateAsync("/locks/orders", default, new() { CreateParents = true });
+
+        Task lost = link.LoseNextReplyAsync();
+        await using IDistributedLockHandle handle = await client.CreateLockProvider().CreateLock("orders").AcquireAsync();
+
+        // A reply that was not dropped would leave the fault for this write.
+        await client.CreateAsync("/next");
+        await lost.WaitAsync(Hang.Limit);
+        Assert.Equal([handle.HolderPath!.Value.Name], await RecipeWorld.ChildrenAsync(client, "/locks/orders"));
     }
 }

@@ -35,6 +35,9 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>Runs between a write's effect and its reply.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? After { get; set; }
 
+    /// <summary>Runs before a guaranteed delete, which <see cref="Before"/> does not see.</summary>
+    public Func<Task>? BeforeGuaranteedDelete { get; set; }
+
     /// <summary>A deleted znode that <see cref="ExistsAsync"/> still returns, as a lagging server would.</summary>
     public Znode? Late { get; set; }
 
@@ -313,6 +316,8 @@ internal sealed class FakeClient : ICoordinationClient
 
     private async Task<bool> DeleteAfterOutageAsync(ZnodePath path, long czxid)
     {
+        if (BeforeGuaranteedDelete is { } hook)
+            await hook();
         await Outage;
         return _tree.Delete(path, czxid);
     }

@@ -44,6 +44,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     [Fact]
     public async Task Command_gets_its_arguments_the_streams_and_the_token_and_decides_the_exit_code()
     {
+        await _client.CreateAsync("/locks");
         await using RunningProcess tool = Start(
             """echo "token $COORDINATION_FENCING_TOKEN"; read -r line; printf '[%s]' "$line" "$@"; yes | head -n 1; exit 42""",
             arguments: ["--json", "--", "a  b", "", "@file", "--help"]);
@@ -55,6 +56,19 @@ public sealed class LockProcessTests : IAsyncLifetime
 
         Assert.Equal((42, $"{token}\n[input][--json][--][a  b][][@file][--help]y", ""), (tool.ExitCode, tool.Output.TrimEnd(), tool.Error));
         Assert.Null((await Job.InspectAsync()).Holder);
+    }
+
+    [Fact]
+    public async Task Missing_base_path_is_reported_and_the_command_runs()
+    {
+        await using IDistributedLockHandle held = await _client.CreateLock("/shop/locks/job").AcquireAsync();
+
+        await using RunningProcess tool = Start("exit 42");
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
+
+        Assert.Equal(42, tool.ExitCode);
+        Assert.StartsWith(
+            "warning: /locks does not exist, so no application is using the lock 'job' at /locks/job.", tool.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -53,6 +54,73 @@ public sealed class BlockedPoolTests
     }
 
     [Fact]
+    public async Task Linked_sources_are_canceled_while_the_thread_pool_is_blocked()
+    {
+        var clock = new FakeTimeProvider();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedLink link = server.OpenLink();
+        await using CoordinationClient client = Frozen.CreateClient(link.ConnectionString, clock: clock);
+        await using ILeaderLatch latch = client.CreateLeaderLatch("/leaders/linked");
+        IDistributedCompositeLockHandle composite = await client.CreateCompositeLock(["/locks/a", "/locks/b"]).AcquireAsync();
+        IFenced[] owners =
+        [
+            await client.CreateLock("/locks/linked").AcquireAsync(),
+            await client.CreateReaderWriterLock("/locks/read").AcquireReadLockAsync(),
+            await client.CreateReaderWriterLock("/locks/write").AcquireWriteLockAsync(),
+            await latch.WaitForLeadershipAsync(),
+            (await client.CreateJobLease("/jobs/linked").TryBeginAsync())!,
+            composite.Holds[0],
+        ];
+        List<CancellationTokenSource> sources = [.. owners.Select(static owner => owner.CreateLinkedTokenSource())];
+        link.Block();
+
+        bool[] canceled = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>
+        {
+            // The client cancels the sources in the order in which they were linked.
+            using var last = new CancellationTokenSource();
+            using IDisposable linked = client.Session.CancelWhenLost(last);
+            clock.Advance(client.Session.Timeout);
+            last.Token.WaitHandle.WaitOne(Hang.Limit);
+            return sources.Select(static source => source.IsCancellationRequested).ToArray();
+        }));
+
+        link.Restore();
+        sources.ForEach(static source => source.Dispose());
+        Assert.Equal(sources.Select(static _ => true), canceled);
+    }
+
+    [Fact]
+    public async Task A_timeout_names_the_starved_thread_pool_instead_of_the_server()
+    {
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using CoordinationClient client =
+            Frozen.CreateClient(server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromSeconds(1));
+        await client.ConnectAsync();
+        var context = RecipeContext.Of(client);
+
+        // The step stands for a response whose continuation waits in the thread pool's queue.
+        Task<bool> call = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>
+        {
+            CancellationToken requests = default;
+            Task<bool> running = WaitLimit.RunAsync(context, "/locks/pool", TimeSpan.Zero, StepAsync, CancellationToken.None);
+            requests.WaitHandle.WaitOne(Hang.Limit);
+            return running;
+
+            async Task<bool> StepAsync(WaitLimit limit, CancellationToken token)
+            {
+                requests = token;
+                await Task.Yield();
+                token.ThrowIfCancellationRequested();
+                return true;
+            }
+        }));
+
+        string message = (await Assert.ThrowsAsync<ConnectionUnavailableException>(() => call)).Message;
+        Assert.Contains("thread pool is starved", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("no server responded", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Data_protection_keys_are_read_and_written_while_the_thread_pool_is_blocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
@@ -76,6 +144,9 @@ public sealed class BlockedPoolTests
             return caller.Join(TimeSpan.FromSeconds(20));
         }
     }
+
+    private static Task<T> OnOwnThreadAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private static (bool Lost, TimeSpan After) WaitFor(TimeSpan limit, CancellationToken[] tokens)
     {

@@ -1,0 +1,34 @@
+namespace Coordination.Analyzers.Tests;
+
+/// <summary>COORD005.</summary>
+public sealed class NameTests
+{
+    private const string Providers = "var locks = client.CreateLockProvider(); IElectionProvider elections = null!; int id = 7; ";
+
+    [Theory]
+    [InlineData("locks.CreateLock(NAME);", "\"/orders/7\"")]
+    [InlineData("locks.CreateLock(NAME);", "\"orders/7/\"")]
+    [InlineData("locks.CreateLock(NAME);", "\"orders//7\"")]
+    [InlineData("locks.CreateLock(NAME);", "$\"/orders/{id}\"")]
+    [InlineData("locks.CreateLock(NAME);", "$\"orders/{id}/\"")]
+    [InlineData("locks.CreateLock(NAME);", "\"/orders/\" + id")]
+    [InlineData("const string Order = \"/order\"; locks.CreateLock(NAME);", "Order")]
+    [InlineData("locks.CreateSemaphore(maxCount: 2, name: NAME);", "\"/printers\"")]
+    [InlineData("locks.CreateCompositeLock(\"a\", NAME);", "\"/b\"")]
+    [InlineData("locks.CreateCompositeLock([\"a\", NAME]);", "\"/b\"")]
+    [InlineData("locks.CreateCompositeLock(new[] { \"a\", NAME });", "\"/b\"")]
+    [InlineData("elections.CreateLeaderLatch(NAME);", "\"/leaders/index\"")]
+    public async Task A_name_with_an_extra_slash_is_reported(string call, string name) =>
+        Assert.Equal([$"COORD005 {name}"], await Snippet.ReportsAsync(Providers + call.Replace("NAME", name, StringComparison.Ordinal)));
+
+    [Fact]
+    public async Task Names_without_an_extra_slash_and_paths_are_not_reported() => Assert.Empty(await Snippet.ReportsAsync(Providers + """
+        locks.CreateLock("orders/7");
+        locks.CreateLock($"{id}/orders/{id}/{id}");
+        locks.CreateLock("orders/" + id);
+        locks.CreateLock("/orders/7".TrimStart('/'));
+        locks.CreateLockAt("/orders/7");
+        locks.CreateCompositeLockAt("/a", "/b");
+        client.CreateLock("/orders/7");
+        """));
+}
