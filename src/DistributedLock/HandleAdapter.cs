@@ -51,6 +51,9 @@ internal sealed class LockHandleAdapter(IDistributedLockHandle handle) : HandleA
         await attempt.ConfigureAwait(false) is { } acquired ? new LockHandleAdapter(acquired) : null;
 
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => Handle.ConfirmAsync(cancellationToken);
+
+    public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        Handle.CreateLinkedTokenSource(cancellationToken);
 }
 
 /// <summary>The handle of a semaphore lease. It has no fencing token, because concurrent holders have no order.</summary>
@@ -61,4 +64,7 @@ internal sealed class SemaphoreHandleAdapter(IDistributedSemaphoreHandle handle)
 
     public static async ValueTask<IDistributedSynchronizationHandle?> WrapAsync(ValueTask<IDistributedSemaphoreHandle?> attempt) =>
         await attempt.ConfigureAwait(false) is { } acquired ? new SemaphoreHandleAdapter(acquired) : null;
+
+    public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        Handle.CreateLinkedTokenSource(cancellationToken);
 }

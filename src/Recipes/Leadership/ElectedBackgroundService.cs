@@ -168,8 +168,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         // This source is not disposed, because the timer may fire while the term ends.
         var elapsed = new CancellationTokenSource();
         using ITimer grace = _time.CreateTimer(_ => elapsed.Cancel(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(elapsed.Token);
-        using IDisposable lost = term.CancelWhenLost(ends);
+        using CancellationTokenSource ends = term.CreateLinkedTokenSource(elapsed.Token);
         await using CancellationTokenRegistration stop = _stop.Token.UnsafeRegister(static term => ((LeaderTerm)term!).RequestEnd(), term);
         await using CancellationTokenRegistration end = term.EndRequestedToken.UnsafeRegister(_ => BeginGrace(grace), state: null);
         try

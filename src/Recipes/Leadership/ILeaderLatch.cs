@@ -71,6 +71,10 @@ public abstract class LeaderTerm : IFenced, IAsyncDisposable
     /// <inheritdoc/>
     public abstract ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default);
 
+    /// <inheritdoc/>
+    public virtual CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, HandleLostToken);
+
     /// <summary>
     /// Gets a token that is canceled when the term should end gracefully, because this was requested or the maximum term was reached. The
     /// term remains valid until you dispose it, and then the next leader takes over.

@@ -57,8 +57,8 @@ internal sealed class LatchTerm : LeaderTerm
 
     public override ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => _hold.ConfirmAsync(cancellationToken);
 
-    /// <inheritdoc cref="Hold.CancelWhenLost"/>
-    public IDisposable CancelWhenLost(CancellationTokenSource source) => _hold.CancelWhenLost(source);
+    public override CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        _hold.CreateLinkedTokenSource(cancellationToken);
 
     public override void RequestEnd() => _ = _endRequested.CancelAsync();
 

@@ -79,6 +79,9 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
 
         public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => hold.ConfirmAsync(cancellationToken);
 
+        public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+            hold.CreateLinkedTokenSource(cancellationToken);
+
         public async ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default)
         {
             await CallerContext.Leave();

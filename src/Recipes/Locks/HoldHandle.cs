@@ -27,8 +27,8 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
 
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => hold.ConfirmAsync(cancellationToken);
 
-    /// <inheritdoc cref="Hold.CancelWhenLost"/>
-    public IDisposable CancelWhenLost(CancellationTokenSource source) => Checked.CancelWhenLost(source);
+    public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        Checked.CreateLinkedTokenSource(cancellationToken);
 
     public void Dispose()
     {

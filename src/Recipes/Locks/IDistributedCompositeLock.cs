@@ -55,6 +55,10 @@ public interface IDistributedCompositeLockHandle : IAsyncDisposable, IDisposable
     /// </summary>
     CancellationToken HandleLostToken { get; }
 
+    /// <inheritdoc cref="IFenced.CreateLinkedTokenSource"/>
+    CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, HandleLostToken);
+
     /// <summary>Gets the remaining time for which all locks are guaranteed to be held, or zero if any lock is lost.</summary>
     TimeSpan SafeFor { get; }
 

@@ -103,6 +103,10 @@ public interface IDistributedSemaphoreHandle : IAsyncDisposable, IDisposable
     /// </summary>
     CancellationToken HandleLostToken { get; }
 
+    /// <inheritdoc cref="IFenced.CreateLinkedTokenSource"/>
+    CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, HandleLostToken);
+
     /// <summary>
     /// Gets the remaining time for which the lease is guaranteed to be held, or zero if it is lost. See <see cref="IFenced.SafeFor"/>.
     /// </summary>

@@ -1,3 +1,5 @@
+using Coordination.Client;
+
 namespace Coordination.Recipes;
 
 /// <summary>Represents several leases of one semaphore that were acquired together.</summary>
@@ -16,6 +18,10 @@ public interface IDistributedSemaphoreLeases : IAsyncDisposable, IDisposable
     /// Gets a token that is canceled as soon as any lease is lost or must be assumed lost. Releasing the leases does not cancel it.
     /// </summary>
     CancellationToken HandleLostToken { get; }
+
+    /// <inheritdoc cref="IFenced.CreateLinkedTokenSource"/>
+    CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, HandleLostToken);
 
     /// <summary>Gets the remaining time for which all leases are guaranteed to be held, or zero if any lease is lost.</summary>
     TimeSpan SafeFor { get; }

@@ -17,7 +17,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         _context = context;
         _holds = holds;
         HandleLostToken = _lost.Token;
-        _following = [.. holds.Select(hold => hold.CancelWhenLost(_lost))];
+        _following = [.. holds.Select(hold => hold.Loss.Link(_lost))];
     }
 
     /// <summary>Stays usable after the handle is disposed, because its source is never disposed.</summary>
@@ -56,6 +56,9 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
             return false;
         }
     }
+
+    public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        new LinkedSource(_holds.Select(static hold => hold.Loss), cancellationToken);
 
     public void Dispose() => _ = ReleaseAsync();
 

@@ -84,8 +84,7 @@ internal sealed class Partitioner : IPartitioner
                 await using LockHandle? hold = await TryAcquireAsync(guard, ended);
                 if (hold is null)
                     return;
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(ended);
-                using IDisposable withHold = hold.CancelWhenLost(either);
+                using CancellationTokenSource either = hold.CreateLinkedTokenSource(ended);
                 try
                 {
                     await work(new(name, hold), either.Token);

@@ -1,4 +1,3 @@
-using System.Reactive.Disposables;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -26,12 +25,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private readonly IDisposable _sessionKept;
     private readonly long _began;
     private readonly bool _isBackground = !CoordinationDiagnostics.CanStartSpan;
-    private readonly CancellationTokenSource _lost = new();
     private readonly CancellationTokenSource _watch = new();
     private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private CancellationTokenRegistration _onSessionLost;
-    private IDisposable? _lostWithSession;
     private IDisposable? _onSuspended;
     private ITimer? _watchLater;
     private bool _isWatching;
@@ -48,7 +45,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         _recipe = recipe;
         _sessionKept = sessionKept;
         _began = context.Time.GetTimestamp();
-        HandleLostToken = _lost.Token;
+        Loss = new(session);
         Contender = contender;
     }
 
@@ -61,7 +58,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public ZnodePath? HolderPath => _queue.BareNames ? (ZnodePath?)null : Contender.Path;
 
     /// <summary>Canceled when ownership is lost. Its source is never disposed, so the token stays usable after the release.</summary>
-    public CancellationToken HandleLostToken { get; }
+    public CancellationToken HandleLostToken => Loss.Token;
+
+    /// <summary>Cancels <see cref="HandleLostToken"/> and the sources that are linked to it.</summary>
+    public LossSignal Loss { get; }
 
     /// <summary>Canceled when a client requests the release. See <see cref="ReleaseRequest"/>.</summary>
     public CancellationToken ReleaseRequestedToken => _releaseRequest.Token;
@@ -115,24 +115,8 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Cancels the caller's source with <see cref="HandleLostToken"/>. If the session is lost, both are canceled at the same time.
-    /// </summary>
-    /// <param name="source">The source to cancel. Its callbacks run on the thread pool.</param>
-    /// <returns>A registration. Dispose it to unlink the source.</returns>
-    public IDisposable CancelWhenLost(CancellationTokenSource source)
-    {
-        IDisposable withSession = _session.CancelWhenLost(source);
-        CancellationTokenRegistration otherwise =
-            HandleLostToken.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), source);
-        return Disposable.Create(() =>
-        {
-            withSession.Dispose();
-
-            // Waits for a running callback, so that the source can be disposed next.
-            otherwise.Dispose();
-        });
-    }
+    public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        new LinkedSource([Loss], cancellationToken);
 
     /// <summary>Releases ownership. Never throws, and every call returns the same task.</summary>
     /// <returns>
@@ -198,7 +182,6 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private void Start(HoldPolicy policy)
     {
         // The client's own thread cancels the token, so a busy thread pool delays only the bookkeeping.
-        _lostWithSession = _session.CancelWhenLost(_lost);
         _onSessionLost = _session.Lost.UnsafeRegister(static hold => ((Hold)hold!).Lose(HoldLoss.Session), this);
         if (policy == HoldPolicy.Standard)
             _onSuspended = _context.Client.SessionChanges.Subscribe(OnSessionChange);
@@ -264,8 +247,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         if (Interlocked.CompareExchange(ref _state, Lost, Held) != Held)
             return;
 
-        // CancelAsync cancels the token immediately and runs user callbacks on the thread pool, never on the client's thread.
-        _ = _lost.CancelAsync();
+        Loss.Cancel();
         _ended.TrySetResult(true);
         _context.Metrics.Lost(_recipe, cause);
         _context.Metrics.Held(_recipe, _context.Time.GetElapsedTime(_began));
@@ -279,7 +261,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     {
         _watchLater?.Dispose();
         _releaseRequest.Dispose();
-        _lostWithSession?.Dispose();
+        Loss.Detach();
         _onSessionLost.Unregister();
         _onSuspended?.Dispose();
     }

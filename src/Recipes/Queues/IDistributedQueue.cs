@@ -60,6 +60,10 @@ public interface IQueueItem : IAsyncDisposable
     /// </summary>
     CancellationToken HandleLostToken { get; }
 
+    /// <inheritdoc cref="IFenced.CreateLinkedTokenSource"/>
+    CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, HandleLostToken);
+
     /// <summary>Marks the item as processed by deleting it.</summary>
     /// <param name="cancellationToken">A token to cancel the wait. The item might still be deleted.</param>
     /// <returns>

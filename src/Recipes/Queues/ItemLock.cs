@@ -16,8 +16,6 @@ internal sealed class ItemLock : IAsyncDisposable
     private readonly byte[] _mark;
     private readonly SessionInfo _session;
     private readonly IDisposable _sessionKept;
-    private readonly CancellationTokenSource _lost = new();
-    private readonly IDisposable _lostWithSession;
     private readonly Lock _gate = new();
     private Task? _release;
 
@@ -28,15 +26,17 @@ internal sealed class ItemLock : IAsyncDisposable
         _mark = mark;
         _session = session;
         _sessionKept = sessionKept;
-        LostToken = _lost.Token;
-        _lostWithSession = session.CancelWhenLost(_lost);
+        Loss = new(session);
     }
 
     /// <summary>The path of the lock's znode.</summary>
     public ZnodePath Path { get; }
 
     /// <summary>Canceled when the lock's session is lost.</summary>
-    public CancellationToken LostToken { get; }
+    public CancellationToken LostToken => Loss.Token;
+
+    /// <summary>Cancels <see cref="LostToken"/> and the sources that are linked to it.</summary>
+    public LossSignal Loss { get; }
 
     /// <summary>Tries to acquire the lock. If the call is canceled, a znode that it created is deleted in the background.</summary>
     /// <returns>The lock, or null if another worker holds it.</returns>
@@ -105,7 +105,7 @@ internal sealed class ItemLock : IAsyncDisposable
 
     private async Task ReleaseOnceAsync()
     {
-        _lostWithSession.Dispose();
+        Loss.Detach();
         try
         {
             // Send the delete once, and only in the lock's session. A second delete could remove the next worker's lock.

@@ -22,6 +22,9 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
 
     public CancellationToken HandleLostToken => itemLock.LostToken;
 
+    public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
+        new LinkedSource([itemLock.Loss], cancellationToken);
+
     public ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default) => EndAsync(static t => t, cancellationToken);
 
     public ValueTask<bool> RequeueAsync(CancellationToken cancellationToken = default)

@@ -71,7 +71,16 @@ public sealed class BlockedPoolTests
             (await client.CreateJobLease("/jobs/linked").TryBeginAsync())!,
             composite.Holds[0],
         ];
-        List<CancellationTokenSource> sources = [.. owners.Select(static owner => owner.CreateLinkedTokenSource())];
+        IDistributedQueue queue = client.CreateQueue("/queues/linked");
+        await queue.PutAsync("item"u8.ToArray());
+        List<CancellationTokenSource> sources =
+        [
+            .. owners.Select(static owner => owner.CreateLinkedTokenSource()),
+            composite.CreateLinkedTokenSource(),
+            (await client.CreateSemaphore("/locks/one", 1).AcquireAsync()).CreateLinkedTokenSource(),
+            (await client.CreateSemaphore("/locks/two", 2).AcquireAsync(2)).CreateLinkedTokenSource(),
+            (await queue.TakeAsync().FirstAsync()).CreateLinkedTokenSource(),
+        ];
         link.Block();
 
         bool[] canceled = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>

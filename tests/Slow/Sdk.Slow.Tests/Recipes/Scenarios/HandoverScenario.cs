@@ -69,7 +69,8 @@ internal sealed class HandoverScenario : Scenario
 
     private static async Task UntilAskedAsync(LeaderTerm term, CancellationToken cancellationToken)
     {
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(term.EndRequestedToken, term.HandleLostToken, cancellationToken);
+        using CancellationTokenSource ends = term.CreateLinkedTokenSource(cancellationToken);
+        await using CancellationTokenRegistration requested = term.EndRequestedToken.Register(ends.Cancel);
         await RecipeWorld.UntilCancelledAsync(ends.Token);
         cancellationToken.ThrowIfCancellationRequested();
     }

@@ -61,7 +61,8 @@ internal sealed class RevocationScenario : Scenario
 
     private static async Task UntilAskedAsync(IDistributedLockHandle hold, CancellationToken cancellationToken)
     {
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(hold.ReleaseRequestedToken, hold.HandleLostToken, cancellationToken);
+        using CancellationTokenSource ends = hold.CreateLinkedTokenSource(cancellationToken);
+        await using CancellationTokenRegistration requested = hold.ReleaseRequestedToken.Register(ends.Cancel);
         await RecipeWorld.UntilCancelledAsync(ends.Token);
         cancellationToken.ThrowIfCancellationRequested();
     }

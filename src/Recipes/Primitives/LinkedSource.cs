@@ -1,0 +1,28 @@
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>The result of <see cref="IFenced.CreateLinkedTokenSource"/> for every handle of this library.</summary>
+internal sealed class LinkedSource : CancellationTokenSource
+{
+    private readonly IDisposable[] _links;
+    private readonly CancellationTokenRegistration _withCaller;
+
+    public LinkedSource(IEnumerable<LossSignal> losses, CancellationToken cancellationToken)
+    {
+        _links = [.. losses.Select(loss => loss.Link(this))];
+        _withCaller = cancellationToken.UnsafeRegister(static source => ((LinkedSource)source!).Cancel(), this);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            _withCaller.Dispose();
+            foreach (IDisposable link in _links)
+                link.Dispose();
+        }
+
+        base.Dispose(disposing);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reactive.Disposables;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// The lost token of one ownership, and the sources that are linked to it. The thread that detects the loss cancels each of them directly,
+/// because a callback on the token would wait for the thread pool. Their own callbacks still run on the pool.
+/// </summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The token outlives the release.")]
+internal sealed class LossSignal
+{
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _source = new();
+    private readonly SessionInfo _session;
+    private readonly IDisposable _withSession;
+    private LinkedList<(CancellationTokenSource Source, IDisposable WithSession)>? _links;
+    private bool _isDetached;
+
+    public LossSignal(SessionInfo session)
+    {
+        _session = session;
+        _withSession = session.CancelWhenLost(_source);
+    }
+
+    /// <summary>Canceled when the session is lost before <see cref="Detach"/>, or by <see cref="Cancel"/>.</summary>
+    public CancellationToken Token => _source.Token;
+
+    /// <summary>Cancels a source together with <see cref="Token"/>. Dispose the result before you dispose the source.</summary>
+    public IDisposable Link(CancellationTokenSource source)
+    {
+        lock (_gate)
+        {
+            if (_source.IsCancellationRequested)
+            {
+                _ = source.CancelAsync();
+                return Disposable.Empty;
+            }
+
+            _links ??= new();
+            return Disposable.Create(_links.AddLast((source, _isDetached ? Disposable.Empty : _session.CancelWhenLost(source))), Unlink);
+        }
+    }
+
+    /// <summary>Reports a loss that the session does not know of, such as a deleted znode.</summary>
+    public void Cancel()
+    {
+        lock (_gate)
+        {
+            _ = _source.CancelAsync();
+            foreach ((CancellationTokenSource source, _) in _links ?? [])
+                _ = source.CancelAsync();
+        }
+    }
+
+    /// <summary>Stops following the session, which would otherwise keep every source that its owner forgot to dispose.</summary>
+    public void Detach()
+    {
+        lock (_gate)
+        {
+            _isDetached = true;
+            _withSession.Dispose();
+            if (_links is null)
+                return;
+            foreach ((_, IDisposable withSession) in _links)
+                withSession.Dispose();
+        }
+    }
+
+    private void Unlink(LinkedListNode<(CancellationTokenSource Source, IDisposable WithSession)> link)
+    {
+        lock (_gate)
+        {
+            link.Value.WithSession.Dispose();
+            _links!.Remove(link);
+        }
+    }
+}
