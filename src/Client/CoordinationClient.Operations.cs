@@ -122,6 +122,11 @@ public sealed partial class CoordinationClient
         {
             await entry.Acceptance.WaitAsync(_options.OperationTimeout, Time.Timeouts, cancellationToken);
         }
+        catch (TimeoutException) when (entry.Acceptance.IsCompleted)
+        {
+            // A starved thread pool runs timers before continuations.
+            await entry.Acceptance;
+        }
         catch (TimeoutException e)
         {
             throw new ConnectionUnavailableException(

@@ -94,9 +94,15 @@ public sealed partial class CoordinationClient : ICoordinationClient
     {
         await LeaveContext.Now();
         await OpenAsync(cancellationToken);
+        Task<SessionInfo> connected = _loop.Publisher.WhenConnected;
         try
         {
-            return await _loop.Publisher.WhenConnected.WaitAsync(_options.ConnectTimeout, Time.Timeouts, cancellationToken);
+            return await connected.WaitAsync(_options.ConnectTimeout, Time.Timeouts, cancellationToken);
+        }
+        catch (TimeoutException) when (connected.IsCompleted)
+        {
+            // A starved thread pool runs timers before continuations.
+            return await connected;
         }
         catch (TimeoutException e)
         {

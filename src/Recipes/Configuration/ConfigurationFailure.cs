@@ -12,11 +12,14 @@ internal static class ConfigurationFailure
     /// <returns>One or more complete sentences.</returns>
     public static string Cause(CoordinationConfigurationSource source, Exception? failure, bool hasConnected) => failure switch
     {
+        null when hasConnected && PoolStarvation.Describe(source.Time) is { } starvation =>
+            $"{TimeoutText.After(source.ConnectTimeout)} reading from '{source.ConnectionString}'. {starvation}",
         null when hasConnected =>
             $"{TimeoutText.After(source.ConnectTimeout)} reading from '{source.ConnectionString}'. The client connected, but the server "
             + $"was too slow, the connection was lost or the znodes kept changing. Increase {nameof(source.ConnectTimeout)}.",
         null =>
             $"{TimeoutText.After(source.ConnectTimeout)} connecting to '{source.ConnectionString}'. "
+            + (PoolStarvation.Describe(source.Time) is { } backlog ? $"{backlog} " : "")
             + "Check the connection string, the SASL and TLS settings, and that a server is running.",
         ZnodeNotFoundException when source.Layout == ConfigurationLayout.SpringCloud =>
             $"None of these znodes exists: {string.Join(", ", ConfigurationRoots.Of(source))}. "

@@ -26,6 +26,7 @@ internal sealed class WaitLimit : IDisposable
     private readonly CancellationTokenSource? _requests;
     private readonly ITimer? _timer;
     private Exception? _lastFailure;
+    private string? _starvation;
     private bool _isDisposed;
 
     private WaitLimit()
@@ -84,11 +85,13 @@ internal sealed class WaitLimit : IDisposable
         }
         catch (OperationCanceledException) when (requests.IsCancellationRequested)
         {
-            string cause = context.Client.ConnectionProblem is { Length: > 0 } problem
-                ? problem
-                : "The connection is open, but the server is not completing requests.";
-            throw new ConnectionUnavailableException(
-                $"Cannot determine the state of {path} because no server responded in time. {cause}", path, own!._lastFailure);
+            string cause = (context.Client.ConnectionProblem, own!._starvation) switch
+            {
+                ({ Length: > 0 } problem, _) => $"because no server responded in time. {problem}",
+                (_, { } starvation) => $"in time. {starvation}",
+                _ => "because no server responded in time. The connection is open, but the server is not completing requests.",
+            };
+            throw new ConnectionUnavailableException($"Cannot determine the state of {path} {cause}", path, own._lastFailure);
         }
     }
 
@@ -163,6 +166,7 @@ internal sealed class WaitLimit : IDisposable
                 return;
             if (IsOver)
             {
+                _starvation = PoolStarvation.Describe(_context!.Time);
                 _ = _requests!.CancelAsync();
                 return;
             }

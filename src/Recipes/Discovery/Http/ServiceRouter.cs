@@ -30,6 +30,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         ServicePicker? picker = null;
         ConnectionUnavailableException? outage;
+        string? starvation = null;
         try
         {
             (string service, _, outage) = await lookup.WaitAsync(either.Token);
@@ -46,11 +47,13 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             outage = picker?.IsCurrent == true ? null : new($"{TimeoutText.After(Patience)} waiting for a coordination server.");
+            if (outage is not null && PoolStarvation.Describe(time) is { } cause)
+                starvation = $"{TimeoutText.After(Patience)} looking up service '{address.Service}'. {cause}";
         }
 
         // The service may register with a different spelling, so the next request looks the name up again.
         _names.TryRemove(new(target, lookup));
-        throw new HttpRequestException(HttpRequestError.NameResolutionError, Describe(address, outage), outage);
+        throw new HttpRequestException(HttpRequestError.NameResolutionError, starvation ?? Describe(address, outage), outage);
     }
 
     /// <summary>Returns whether an instance is already known. If not, the lookup continues in the background.</summary>

@@ -130,6 +130,27 @@ public sealed class BlockedPoolTests
     }
 
     [Fact]
+    public async Task A_connection_that_is_established_in_time_succeeds_while_the_thread_pool_is_blocked()
+    {
+        var clock = new FakeTimeProvider();
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using CoordinationClient client = Frozen.CreateClient(
+            server.ConnectionString, static o => o.ConnectTimeout = TimeSpan.FromSeconds(1), clock);
+
+        Task<SessionInfo> connecting = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>
+        {
+            Task<SessionInfo> call = client.ConnectAsync().AsTask();
+
+            // The response arrives after the client has published its connection.
+            ((IAsyncResult)client.ExistsAsync("/").AsTask()).AsyncWaitHandle.WaitOne(Hang.Limit);
+            clock.Advance(TimeSpan.FromSeconds(1));
+            return call;
+        }));
+
+        Assert.NotEqual(0, (await connecting).Id);
+    }
+
+    [Fact]
     public async Task Data_protection_keys_are_read_and_written_while_the_thread_pool_is_blocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
