@@ -19,7 +19,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>This participant's znode.</summary>
     public ZnodePath Own { get; private set; } = path / NewName();
 
-    /// <summary>The zxid at which this participant's round opened. Leaving does not wait for later arrivals.</summary>
+    /// <summary>The latest known zxid at which this participant's round admitted participants. Leaving does not wait for later arrivals.</summary>
     public long EnteredAt { get; set; }
 
     /// <summary>Returns the names of the children that may be participants, in ordinal order. Nested barriers are included.</summary>
@@ -77,8 +77,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     }
 
     /// <summary>
-    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer one. Both have version 0, so the barrier's own version
-    /// counts the deletions.
+    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer one. Their versions can be equal, so the barrier's own
+    /// version counts the deletions.
     /// </summary>
     /// <returns>False if another round may have opened since the listing.</returns>
     public async Task<bool> TryCloseAsync(ZnodeChildren children, CancellationToken cancellationToken)
@@ -107,6 +107,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     public async Task<bool> LeaveAsync(WaitLimit limit, CancellationToken cancellationToken)
     {
         HashSet<string>? inside = null;
+        long? round = null;
         while (true)
         {
             try
@@ -115,20 +116,31 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 List<string> present = Of(children);
 
                 // The znode was deleted with its session, so this participant has already left. The others may belong to the next round.
-                if (inside is null && !present.Contains(Own.Name))
+                if (round is null && !present.Contains(Own.Name))
                     break;
+
+                // Read this after the listing. If the listing shows no participant of the round, no other can be admitted anymore.
+                ZnodeStat? ready = (await context.Client.TryGetAsync(path / Ready, cancellationToken))?.Stat;
+                round ??= ready?.Czxid ?? 0;
+                if (ready is { } door && door.Czxid == round && door.Mzxid > EnteredAt)
+                {
+                    (EnteredAt, inside) = (door.Mzxid, null);
+                    continue;
+                }
 
                 inside ??= new(present, StringComparer.Ordinal);
                 present.RemoveAll(child => !inside.Contains(child));
-                bool isLowest = present.Count > 0 && present[0] == Own.Name;
-                if (!isLowest || present.Count == 1)
-                    await context.Client.DeleteAsync(Own, expectedVersion: null, Guaranteed, cancellationToken);
-                if (present.Count == 0 || (isLowest && present.Count == 1))
+                if (present.Count == 0)
                     break;
+
+                bool isLowest = present[0] == Own.Name;
+                if (present.Contains(Own.Name) && (!isLowest || present.Count == 1))
+                    await context.Client.DeleteAsync(Own, expectedVersion: null, Guaranteed, cancellationToken);
 
                 // Curator and kazoo participants reuse their names. One that has left may be back for the next round, waiting for this one.
                 string next = isLowest ? present[^1] : present[0];
-                if (!await limit.WaitAsync(token => context.WaitUntilGoneAsync(path / next, IsInside, token), cancellationToken)
+                if (next != Own.Name
+                    && !await limit.WaitAsync(token => context.WaitUntilGoneAsync(path / next, IsInside, token), cancellationToken)
                     && await context.Client.ExistsAsync(path / next, cancellationToken) is { } stat && IsInside(stat))
                 {
                     return false;

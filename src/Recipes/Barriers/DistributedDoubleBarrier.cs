@@ -6,8 +6,9 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Layout: one ephemeral <c>&lt;path&gt;/&lt;uuid&gt;</c> per participant, and the persistent <c>&lt;path&gt;/ready</c> once enough have
-/// arrived. A round consists of the participants that are older than <c>ready</c>, which stays until the last of them has left. A slow
-/// participant can therefore always tell that it was counted, even after the others have deleted their znodes.
+/// arrived. A round consists of the participants that are older than the last write of <c>ready</c>, which stays until the last of them has
+/// left. A slow participant can therefore always tell that it was counted, even after the others have deleted their znodes. A late
+/// participant joins the round by writing <c>ready</c> again while another one is still inside.
 /// </summary>
 /// <param name="context">The client, clock and logger.</param>
 /// <param name="path">The barrier's path.</param>
@@ -50,10 +51,11 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
                 List<string> present = BarrierMembers.Of(children);
                 members.EnteredAt = children.Stat.Pzxid;
                 bool hasReady = present.Count < children.Names.Count;
-                if (hasReady && await FindRoundInProgressAsync(present, cancellationToken) is { } openedAt)
+                if (hasReady && await FindRoundInProgressAsync(present, cancellationToken) is ({ } ready, { } inside))
                 {
-                    members.EnteredAt = openedAt;
-                    return true;
+                    if (await TryJoinRoundAsync(members, ready, inside, cancellationToken))
+                        return true;
+                    continue;
                 }
 
                 if (hasReady && !await members.TryCloseAsync(children, cancellationToken))
@@ -94,12 +96,38 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
         }
     }
 
-    /// <summary>Checks whether a participant of the round that <c>ready</c> opened is still inside. It can be the caller.</summary>
-    /// <returns>The zxid that opened the round, or null if the round is over.</returns>
-    private async Task<long?> FindRoundInProgressAsync(List<string> present, CancellationToken cancellationToken)
+    /// <summary>Finds the participants of the current round that are still inside. The caller can be one of them.</summary>
+    /// <returns>The <c>ready</c> znode and those participants, or null if the round is over.</returns>
+    private async Task<(Znode Ready, ZnodePath[] Inside)?> FindRoundInProgressAsync(List<string> present, CancellationToken cancellationToken)
     {
-        IReadOnlyList<Znode?> all = await context.Client.GetManyAsync([_ready, .. present.Select(name => path / name)], cancellationToken);
-        long? openedAt = all[0]?.Stat.Czxid;
-        return all.Skip(1).Any(member => member is { Stat.EphemeralOwner: not 0 } && member.Stat.Czxid < openedAt) ? openedAt : null;
+        // Read ready last. A participant that is gone by then may have admitted others first, including the caller.
+        IReadOnlyList<Znode?> all = await context.Client.GetManyAsync([.. present.Select(name => path / name), _ready], cancellationToken);
+        if (all[^1] is not { } ready)
+            return null;
+
+        ZnodePath[] inside =
+        [
+            .. all.OfType<Znode>().Where(member => member.Stat.EphemeralOwner != 0 && member.Stat.Czxid < ready.Stat.Mzxid)
+                .Select(static member => member.Path),
+        ];
+        return inside.Length == 0 ? null : (ready, inside);
+    }
+
+    /// <summary>Admits a late participant. The write succeeds only while the round lasts, so every participant sees it before it leaves.</summary>
+    /// <returns>False if the barrier has changed and must be read again.</returns>
+    private async Task<bool> TryJoinRoundAsync(BarrierMembers members, Znode ready, ZnodePath[] inside, CancellationToken cancellationToken)
+    {
+        if (inside.Contains(members.Own))
+        {
+            members.EnteredAt = ready.Stat.Mzxid;
+            return true;
+        }
+
+        // The lowest participant is the last to leave.
+        TransactionOutcome outcome = await context.Client.BeginTransaction()
+            .Check(members.Own, -1).Check(inside[0], -1).Set(_ready, ready.Data).CommitAsync(cancellationToken);
+
+        // If an ACL denies the write, the participant enters as Curator's do, and the others do not wait for it.
+        return outcome.Error != ErrorCode.NoNode;
     }
 }
