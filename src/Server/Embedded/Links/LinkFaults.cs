@@ -8,6 +8,9 @@ internal sealed class LinkFaults
     private TaskCompletionSource? _reply;
     private bool _isTaken;
 
+    /// <summary>The task of <see cref="LoseNextReply"/>, or null if no reply is to be dropped.</summary>
+    public Task? PendingLoss => Volatile.Read(ref _reply)?.Task;
+
     /// <summary>Delays all traffic until the link is unblocked.</summary>
     public void Block() => Interlocked.CompareExchange(ref _blocked, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
 
@@ -29,26 +32,17 @@ internal sealed class LinkFaults
             return (_reply ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    /// <summary>
-    /// Claims the pending drop for a write. If this returns true, the caller must call <see cref="GiveReplyBack"/> or
-    /// <see cref="ReplyIsLost"/>.
-    /// </summary>
-    public bool TryTakeReply()
+    /// <summary>Claims a drop for a successful write. If this returns true, the caller must call <see cref="ReplyIsLost"/>.</summary>
+    /// <param name="fault">The <see cref="PendingLoss"/> when the write was sent.</param>
+    public bool TryTakeReply(Task fault)
     {
         lock (_gate)
         {
-            if (_reply is null || _isTaken)
+            if (_reply?.Task != fault || _isTaken)
                 return false;
 
             return _isTaken = true;
         }
-    }
-
-    /// <summary>Releases the claim for another write, because this one was rejected or its connection closed.</summary>
-    public void GiveReplyBack()
-    {
-        lock (_gate)
-            _isTaken = false;
     }
 
     /// <summary>Reports that the reply was dropped.</summary>

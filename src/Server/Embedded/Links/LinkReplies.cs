@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Embedded;
@@ -8,8 +9,9 @@ namespace Coordination.Server.Embedded;
 /// </summary>
 internal sealed class LinkReplies(LinkFaults faults)
 {
+    // Several writes can be in flight, and only their replies show which is the first to succeed.
+    private readonly ConcurrentDictionary<int, (OpCode Type, Task Fault)> _writes = new();
     private bool _isGreeted;
-    private volatile RequestBox? _doomed;
     private bool _isLost;
 
     /// <summary>Inspects a frame from the client.</summary>
@@ -28,8 +30,8 @@ internal sealed class LinkReplies(LinkFaults faults)
 
         var reader = new JuteReader(frame);
         RequestHeader header = RequestHeader.Read(ref reader);
-        if (Writes(header.Type, ref reader) && faults.TryTakeReply())
-            _doomed = new(header);
+        if (faults.PendingLoss is { } fault && Writes(header.Type, ref reader))
+            _writes[header.Xid] = (header.Type, fault);
         return true;
     }
 
@@ -37,31 +39,25 @@ internal sealed class LinkReplies(LinkFaults faults)
     /// <returns>False if this is the reply to drop.</returns>
     public bool Answered(ReadOnlySpan<byte> frame)
     {
-        if (_doomed is not { } doomed || frame.Length < ReplyHeader.Size)
+        if (frame.Length < ReplyHeader.Size)
             return true;
 
         var reader = new JuteReader(frame);
         ReplyHeader header = ReplyHeader.Read(ref reader);
-        if (header.Xid != doomed.Request.Xid)
+        if (!_writes.TryRemove(header.Xid, out (OpCode Type, Task Fault) write))
             return true;
-        if (header.Error == ErrorCode.Ok && !(doomed.Request.Type == OpCode.Multi && HasFailed(ref reader)))
-        {
-            _isLost = true;
-            return false;
-        }
+        if (header.Error != ErrorCode.Ok || (write.Type == OpCode.Multi && HasFailed(ref reader)) || !faults.TryTakeReply(write.Fault))
+            return true;
 
-        _doomed = null;
-        faults.GiveReplyBack();
-        return true;
+        _isLost = true;
+        return false;
     }
 
-    /// <summary>Reports the dropped reply, or releases the claim on it, once both sides of the connection are closed.</summary>
+    /// <summary>Reports the dropped reply, if any, once both sides of the connection are closed.</summary>
     public void End()
     {
         if (_isLost)
             faults.ReplyIsLost();
-        else if (_doomed is not null)
-            faults.GiveReplyBack();
     }
 
     private static bool Writes(OpCode type, ref JuteReader reader) => type switch
@@ -86,7 +82,4 @@ internal sealed class LinkReplies(LinkFaults faults)
     }
 
     private static bool HasFailed(ref JuteReader reader) => MultiHeader.Read(ref reader).Type == OpCode.Error;
-
-    /// <summary>A reference type, so that the other thread sees both values or neither.</summary>
-    private sealed record RequestBox(RequestHeader Request);
 }
