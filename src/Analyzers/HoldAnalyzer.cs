@@ -5,12 +5,15 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Reports handles that are never released (COORD001) and code that does not detect the loss of a handle (COORD003).</summary>
+/// <summary>
+/// Reports handles that are never released (COORD001), and code that detects the loss of a handle never (COORD003) or too late (COORD006).
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class HoldAnalyzer : DiagnosticAnalyzer
 {
     /// <inheritdoc/>
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.ReleaseHolds, Rules.WatchHolds];
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
+        [Rules.ReleaseHolds, Rules.WatchHolds, Rules.LinkThroughHandle];
 
     /// <inheritdoc/>
     public override void Initialize(AnalysisContext context)
@@ -27,6 +30,8 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
     private static void OnCall(OperationAnalysisContext context)
     {
         var call = (IInvocationOperation)context.Operation;
+        if (call.TargetMethod is { Name: "CreateLinkedTokenSource", ContainingType.Name: "CancellationTokenSource" })
+            ReportLostTokens(context, call);
         if (!Library.Acquires(call.TargetMethod) || IsExpectation(call))
             return;
 
@@ -40,6 +45,15 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
         };
         if (rule is not null)
             context.ReportDiagnostic(Diagnostic.Create(rule, call.Syntax.GetLocation(), call.TargetMethod.Name));
+    }
+
+    private static void ReportLostTokens(OperationAnalysisContext context, IInvocationOperation link)
+    {
+        foreach (IOperation token in link.Arguments.SelectMany(static argument => argument.Value.Elements()))
+        {
+            if (token is IPropertyReferenceOperation { Property: { Name: "HandleLostToken" } property } && Library.Declares(property))
+                context.ReportDiagnostic(Diagnostic.Create(Rules.LinkThroughHandle, token.Syntax.GetLocation()));
+        }
     }
 
     private static DiagnosticDescriptor? Judge(IInvocationOperation call, IOperation declaration, ILocalSymbol local, ISymbol member)
@@ -59,5 +73,5 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
 
     /// <summary>A call on the result of NSubstitute's <c>Received()</c> is an assertion and acquires nothing.</summary>
     private static bool IsExpectation(IInvocationOperation call) =>
-        call.Instance is IInvocationOperation { TargetMethod.ContainingAssembly.Name: "NSubstitute" };
+        call.Receiver() is IInvocationOperation { TargetMethod.ContainingAssembly.Name: "NSubstitute" };
 }

@@ -30,6 +30,19 @@ internal static class Operations
                 && declarator.Syntax.Span.End <= variable.Syntax.SpanStart)
             ?.GetVariableInitializer()?.Value;
 
+    /// <summary>Returns the receiver of an instance method or an extension method.</summary>
+    public static IOperation? Receiver(this IInvocationOperation call) =>
+        call.Instance ?? (call.TargetMethod.IsExtensionMethod ? call.Arguments.FirstOrDefault()?.Value : null);
+
+    /// <summary>Returns the elements of an array, a collection expression or a <c>params</c> argument, or else the value itself.</summary>
+    public static IEnumerable<IOperation> Elements(this IOperation value) => value switch
+    {
+        IConversionOperation conversion => conversion.Operand.Elements(),
+        IArrayCreationOperation array => array.Initializer?.ElementValues ?? Enumerable.Empty<IOperation>(),
+        ICollectionExpressionOperation collection => collection.Elements,
+        _ => [value],
+    };
+
     /// <summary>Whether a variable is declared with <c>using</c>.</summary>
     public static bool IsUsing(this IOperation declaration) =>
         declaration is IVariableDeclaratorOperation { Parent.Parent: IVariableDeclarationGroupOperation { Parent: { } statement } }

@@ -23,7 +23,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor WatchHolds = Rule(
         "COORD003",
         "Detect the loss of a handle",
-        "Work continues if the handle returned by '{0}' is lost; use its HandleLostToken or FencingToken, or pass it to GuardedBy",
+        "Work continues if the handle returned by '{0}' is lost; use its CreateLinkedTokenSource or FencingToken, or pass it to GuardedBy",
         "A handle can be lost while its owner awaits another operation. Another process can then do the same work concurrently.",
         DiagnosticSeverity.Info);
 
@@ -33,6 +33,20 @@ internal static class Rules
         "Keep and dispose subscriptions",
         "The result of 'Subscribe' is ignored; store and dispose it, or assign it to '_' to subscribe for the client's lifetime",
         "A subscription keeps its observer in memory and its watch on the server until the subscription or the client is disposed.");
+
+    /// <summary>A recipe's name is written like a path.</summary>
+    public static readonly DiagnosticDescriptor NoExtraSlash = Rule(
+        "COORD005",
+        "Write names without an extra slash",
+        "The name passed to '{0}' has a leading, trailing or doubled '/', so it differs from the name without it; remove the slash",
+        "A name is relative to the provider's base path. The locks 'orders/7' and '/orders/7' do not exclude each other.");
+
+    /// <summary>A lost token is linked through the thread pool.</summary>
+    public static readonly DiagnosticDescriptor LinkThroughHandle = Rule(
+        "COORD006",
+        "Let the handle create the linked token source",
+        "A source linked to HandleLostToken is canceled late if the thread pool is starved; call the handle's CreateLinkedTokenSource",
+        "Callbacks on HandleLostToken run on the thread pool, so the work can continue after another process has taken over.");
 
     private static DiagnosticDescriptor Rule(
         string id, string title, string message, string description, DiagnosticSeverity severity = DiagnosticSeverity.Warning) =>

@@ -28,7 +28,7 @@ public sealed class SubscriptionAnalyzer : DiagnosticAnalyzer
     private static void OnCall(OperationAnalysisContext context)
     {
         var call = (IInvocationOperation)context.Operation;
-        if (call.TargetMethod is { Name: "Subscribe", ReturnType.Name: "IDisposable" } && IsStatement(call) && IsOurs(Receiver(call)))
+        if (call.TargetMethod is { Name: "Subscribe", ReturnType.Name: "IDisposable" } && IsStatement(call) && IsOurs(call.Receiver()))
             context.ReportDiagnostic(Diagnostic.Create(Rules.KeepSubscriptions, call.Syntax.GetLocation()));
     }
 
@@ -38,10 +38,6 @@ public sealed class SubscriptionAnalyzer : DiagnosticAnalyzer
             call = access;
         return call.Parent is IExpressionStatementOperation { Syntax: ExpressionStatementSyntax };
     }
-
-    /// <summary>Returns the receiver of an instance method or an extension method.</summary>
-    private static IOperation? Receiver(IInvocationOperation call) =>
-        call.Instance ?? (call.TargetMethod.IsExtensionMethod ? call.Arguments.FirstOrDefault()?.Value : null);
 
     /// <summary>Whether an observable comes from the library, directly or through Rx operators.</summary>
     private static bool IsOurs(IOperation? observable)
@@ -63,7 +59,7 @@ public sealed class SubscriptionAnalyzer : DiagnosticAnalyzer
                 case IInvocationOperation call when Library.Declares(call.TargetMethod):
                     return true;
                 case IInvocationOperation { TargetMethod.ContainingAssembly.Name: "System.Reactive" } call:
-                    observable = Receiver(call);
+                    observable = call.Receiver();
                     break;
                 default:
                     return false;

@@ -50,7 +50,7 @@ internal static class Snippet
         var compilation = CSharpCompilation.Create("Snippet", [tree], References, new(OutputKind.DynamicallyLinkedLibrary));
         Assert.DoesNotContain(compilation.GetDiagnostics(cancelled), static one => one.Severity == DiagnosticSeverity.Error);
 
-        ImmutableArray<DiagnosticAnalyzer> analyzers = [new HoldAnalyzer(), new BlockingAnalyzer(), new SubscriptionAnalyzer()];
+        ImmutableArray<DiagnosticAnalyzer> analyzers = [new HoldAnalyzer(), new BlockingAnalyzer(), new SubscriptionAnalyzer(), new NameAnalyzer()];
         ImmutableArray<Diagnostic> reports = await compilation.WithAnalyzers(analyzers).GetAnalyzerDiagnosticsAsync(cancelled);
         return
         [

@@ -25,11 +25,11 @@ public interface IBarrierProvider
 /// <summary>Creates barriers by name for one client.</summary>
 internal sealed class BarrierProvider(RecipeContext context, ZnodePath basePath) : IBarrierProvider
 {
-    public IDistributedBarrier CreateBarrier(string name) => new DistributedBarrier(context, LockName.ToPath(basePath, name));
+    public IDistributedBarrier CreateBarrier(string name) => new DistributedBarrier(context, context.Names.ToPath(basePath, name));
 
     public IDistributedDoubleBarrier CreateDoubleBarrier(string name, int participants)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(participants, 1);
-        return new DistributedDoubleBarrier(context, LockName.ToPath(basePath, name), participants);
+        return new DistributedDoubleBarrier(context, context.Names.ToPath(basePath, name), participants);
     }
 }

@@ -38,6 +38,11 @@ internal static partial class RecipeLog
     [LoggerMessage(3008, LogLevel.Information, "Received a request to release {Path}.")]
     public static partial void ReleaseRequested(this ILogger logger, ZnodePath path);
 
+    [LoggerMessage(3009, LogLevel.Warning,
+        "A name with a leading, trailing or doubled '/' maps to {Path}, not to {PlainPath}. Processes that spell the name differently "
+        + "do not share it, so use one spelling everywhere. This warning is logged once.")]
+    public static partial void ExtraSlashInName(this ILogger logger, ZnodePath path, ZnodePath plainPath);
+
     [LoggerMessage(3100, LogLevel.Information, "Became the leader of {Path} as {ParticipantId} with fencing token {FencingToken}.")]
     public static partial void TermBegan(this ILogger logger, ZnodePath path, string participantId, long fencingToken);
 

@@ -33,11 +33,11 @@ public interface IGroupProvider
 /// <summary>Creates groups, persistent nodes and partitioners by name for one client.</summary>
 internal sealed class GroupProvider(RecipeContext context, ZnodePath basePath) : IGroupProvider
 {
-    public IGroup CreateGroup(string name) => new Group(context, LockName.ToPath(basePath, name));
+    public IGroup CreateGroup(string name) => new Group(context, context.Names.ToPath(basePath, name));
 
     public IPersistentNode KeepNode(string name, ReadOnlyMemory<byte> data = default, PersistentNodeOptions? options = null) =>
-        new PersistentNode(context, LockName.ToPath(basePath, name), data, options ?? new PersistentNodeOptions());
+        new PersistentNode(context, context.Names.ToPath(basePath, name), data, options ?? new PersistentNodeOptions());
 
     public IPartitioner CreatePartitioner(string name, IEnumerable<string> partitions, LockOptions? options = null) =>
-        new Partitioner(context, LockName.ToPath(basePath, name), partitions, options ?? new LockOptions());
+        new Partitioner(context, context.Names.ToPath(basePath, name), partitions, options ?? new LockOptions());
 }

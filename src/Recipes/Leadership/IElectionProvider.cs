@@ -22,5 +22,5 @@ public interface IElectionProvider
 internal sealed class ElectionProvider(RecipeContext context, ZnodePath basePath) : IElectionProvider
 {
     public ILeaderLatch CreateLeaderLatch(string name, LeaderLatchOptions? options = null) =>
-        new LeaderLatch(context, LockName.ToPath(basePath, name), options ?? new LeaderLatchOptions());
+        new LeaderLatch(context, context.Names.ToPath(basePath, name), options ?? new LeaderLatchOptions());
 }

@@ -19,5 +19,5 @@ public interface IJobLeaseProvider
 internal sealed class JobLeaseProvider(RecipeContext context, ZnodePath basePath) : IJobLeaseProvider
 {
     public IJobLease CreateJobLease(string name, LockOptions? options = null) =>
-        new JobLease(context, LockName.ToPath(basePath, name), options ?? new LockOptions());
+        new JobLease(context, context.Names.ToPath(basePath, name), options ?? new LockOptions());
 }

@@ -12,13 +12,13 @@ internal sealed class DistributedLockProvider(RecipeContext context, LockOptions
     public IDistributedLock CreateLockAt(ZnodePath path) => NewLockAt(path);
 
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
-        new DistributedReaderWriterLock(context, name, LockName.ToPath(_basePath, name), options);
+        new DistributedReaderWriterLock(context, name, context.Names.ToPath(_basePath, name), options);
 
     public IDistributedReaderWriterLock CreateReaderWriterLockAt(ZnodePath path) =>
         new DistributedReaderWriterLock(context, path.Value, path, options);
 
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
-        new DistributedSemaphore(context, name, LockName.ToPath(_basePath, name), maxCount, options);
+        new DistributedSemaphore(context, name, context.Names.ToPath(_basePath, name), maxCount, options);
 
     public IDistributedSemaphore CreateSemaphoreAt(ZnodePath path, int maxCount) =>
         new DistributedSemaphore(context, path.Value, path, maxCount, options);
@@ -35,7 +35,7 @@ internal sealed class DistributedLockProvider(RecipeContext context, LockOptions
         return new DistributedCompositeLock(context, [.. paths.Select(NewLockAt)]);
     }
 
-    private DistributedLock NewLock(string name) => new(context, name, LockName.ToPath(_basePath, name), options);
+    private DistributedLock NewLock(string name) => new(context, name, context.Names.ToPath(_basePath, name), options);
 
     private DistributedLock NewLockAt(ZnodePath path) => new(context, path.Value, path, options);
 }

@@ -19,6 +19,10 @@ internal static class LockName
         return path;
     }
 
+    /// <summary>Whether a name has a leading, trailing or doubled slash, which makes it differ from the name without it.</summary>
+    public static bool HasExtraSlash(string name) =>
+        name.StartsWith('/') || name.EndsWith('/') || name.Contains("//", StringComparison.Ordinal);
+
     /// <summary>
     /// Percent-encodes a segment that is not a valid znode name. The percent sign is encoded too, so that a name cannot collide with the
     /// encoding of another. An empty segment becomes a lone percent sign, which no other segment produces.

@@ -18,6 +18,9 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>Warns about unexpected children of a lock's path.</summary>
     public ForeignChildReport ForeignChildren { get; } = new(Client, Logger);
 
+    /// <summary>Maps the names that a provider receives to paths.</summary>
+    public NameMapper Names { get; } = new(Logger);
+
     /// <summary>Creates a context without logging, for a recipe that is constructed without dependency injection.</summary>
     public static RecipeContext Of(ICoordinationClient client)
     {

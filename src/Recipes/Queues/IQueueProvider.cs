@@ -19,5 +19,5 @@ public interface IQueueProvider
 internal sealed class QueueProvider(RecipeContext context, ZnodePath basePath) : IQueueProvider
 {
     public IDistributedQueue CreateQueue(string name, QueueOptions? options = null) =>
-        new DistributedQueue(context, LockName.ToPath(basePath, name), options ?? new QueueOptions());
+        new DistributedQueue(context, context.Names.ToPath(basePath, name), options ?? new QueueOptions());
 }

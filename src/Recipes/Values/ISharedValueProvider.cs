@@ -49,17 +49,17 @@ public interface ISharedValueProvider
 internal sealed class SharedValueProvider(RecipeContext context, ZnodePath basePath) : ISharedValueProvider
 {
     public ISharedValue<T> CreateValue<T>(string name, JsonTypeInfo<T> type, T seed) =>
-        new SharedValue<T>(context, LockName.ToPath(basePath, name), new JsonFormat<T>(type), seed);
+        new SharedValue<T>(context, context.Names.ToPath(basePath, name), new JsonFormat<T>(type), seed);
 
     public ISharedValue<string> CreateText(string name, string seed = "") =>
-        new SharedValue<string>(context, LockName.ToPath(basePath, name), new TextFormat(), seed);
+        new SharedValue<string>(context, context.Names.ToPath(basePath, name), new TextFormat(), seed);
 
     public ISharedValue<int> CreateCount(string name, int seed = 0) =>
-        new SharedValue<int>(context, LockName.ToPath(basePath, name), new Int32Format(), seed);
+        new SharedValue<int>(context, context.Names.ToPath(basePath, name), new Int32Format(), seed);
 
     public ISharedValue<long> CreateLongCount(string name, long seed = 0) =>
-        new SharedValue<long>(context, LockName.ToPath(basePath, name), new Int64Format(), seed);
+        new SharedValue<long>(context, context.Names.ToPath(basePath, name), new Int64Format(), seed);
 
     public IDistributedCounter CreateCounter(string name, CounterLayout layout = CounterLayout.Int64) =>
-        new DistributedCounter(context, LockName.ToPath(basePath, name), layout);
+        new DistributedCounter(context, context.Names.ToPath(basePath, name), layout);
 }

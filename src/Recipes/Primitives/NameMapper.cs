@@ -1,0 +1,26 @@
+using Coordination.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Maps names to paths, and warns once about a name with an empty segment. The mapping cannot ignore the extra slash, because processes
+/// that run a released version would no longer be excluded.
+/// </summary>
+internal sealed class NameMapper(ILogger logger)
+{
+    private int _hasWarned;
+
+    /// <inheritdoc cref="LockName.ToPath"/>
+    public ZnodePath ToPath(ZnodePath basePath, string name)
+    {
+        ZnodePath path = LockName.ToPath(basePath, name);
+        if (LockName.HasExtraSlash(name) && Interlocked.Exchange(ref _hasWarned, 1) == 0)
+        {
+            string plain = string.Join('/', name.Split('/', StringSplitOptions.RemoveEmptyEntries));
+            logger.ExtraSlashInName(path, plain.Length == 0 ? basePath : LockName.ToPath(basePath, plain));
+        }
+
+        return path;
+    }
+}
