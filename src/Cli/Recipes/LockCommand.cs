@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
@@ -57,25 +56,27 @@ internal sealed class LockCommand : CliCommand
     {
         (string name, string[] command) = ReadArguments(call);
         string program = ProgramSearch.Find(command[0], call.Terminal);
-        ZnodePath? path = call.Get(_isPath) ? call.ResolvePath(name) : (ZnodePath?)null;
-        if (path is null && name[0] == '/')
-            call.Output.Warning($"'{name}' is used as a name under {new LockOptions().BasePath}. If it is a znode path, pass --path.");
+        LockTarget target = await LockTarget.ResolveAsync(call, name, call.Get(_isPath), cancellationToken);
 
         using var signals = new SignalRelay(call.Terminal.IsProcess, cancellationToken);
         try
         {
             CoordinationClient client = await call.Connection.ConnectAsync(
                 options => options.SessionTimeout = call.Get(_sessionTimeout) ?? options.SessionTimeout, signals.Interrupted);
-            IDistributedLockProvider locks = client.CreateLockProvider(new() { Identity = call.Get(_identity), Naming = call.Get(_naming) });
-            await using IDistributedLockHandle handle =
-                await AcquireAsync(call, path is { } at ? locks.CreateLockAt(at) : locks.CreateLock(name), signals.Interrupted);
+            await target.CheckBasePathAsync(call, client, signals.Interrupted);
+            IDistributedLock mutex = client.CreateLock(target.Path, new() { Identity = call.Get(_identity), Naming = call.Get(_naming) });
+            await using IDistributedLockHandle handle = await AcquireAsync(call, mutex, target, signals.Interrupted);
+
+            // Schedulers such as cron report any output of a job, so only a terminal gets this note.
+            if (call.Terminal.IsErrorTerminal)
+                call.Output.Note($"Acquired the lock {target}.");
 
             TimeSpan grace = client.Session.Timeout / GraceDivisor;
             if (handle.HandleLostToken.IsCancellationRequested)
-                throw new CliException(ExitCodes.LockLost, $"Lost the lock '{name}' before the command started.");
+                throw new CliException(ExitCodes.LockLost, $"Lost the lock {target} before the command started.");
             ChildProcess child = signals.Start(
                 () => ChildProcess.Start(program, command[1..], (TokenVariable, ContenderFormat.Token(handle.FencingToken)), call.Terminal));
-            return await SuperviseAsync(call, child, handle, signals, grace);
+            return await SuperviseAsync(call, target, child, handle, signals, grace);
         }
         catch (OperationCanceledException) when (signals.Interrupted.IsCancellationRequested)
         {
@@ -84,7 +85,8 @@ internal sealed class LockCommand : CliCommand
     }
 
     /// <summary>Returns only when the lock may be released.</summary>
-    private async Task<int> SuperviseAsync(Invocation call, ChildProcess child, IDistributedLockHandle handle, SignalRelay signals, TimeSpan grace)
+    private static async Task<int> SuperviseAsync(
+        Invocation call, LockTarget target, ChildProcess child, IDistributedLockHandle handle, SignalRelay signals, TimeSpan grace)
     {
         await child.WaitAsync(handle.HandleLostToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -95,7 +97,7 @@ internal sealed class LockCommand : CliCommand
         return isLost
             ? throw new CliException(
                 ExitCodes.LockLost,
-                $"Lost the lock '{call.Get(_name)}' because the session ended or its znode was deleted. The command was stopped, "
+                $"Lost the lock {target} because the session ended or its znode was deleted. The command was stopped, "
                 + "so its work may be incomplete.")
             : child.ExitCode;
     }
@@ -113,10 +115,11 @@ internal sealed class LockCommand : CliCommand
         return (name, command);
     }
 
-    private async Task<IDistributedLockHandle> AcquireAsync(Invocation call, IDistributedLock mutex, CancellationToken cancellationToken)
+    private async Task<IDistributedLockHandle> AcquireAsync(
+        Invocation call, IDistributedLock mutex, LockTarget target, CancellationToken cancellationToken)
     {
         TimeSpan timeout = call.Get(_timeout) is { } given && given <= LongestTimeout ? given : Timeout.InfiniteTimeSpan;
-        using ProgressLine progress = call.Output.Progress($"Waiting for the lock '{mutex.Name}'");
+        using ProgressLine progress = call.Output.Progress($"Waiting for the lock {target}");
         if (await mutex.TryAcquireAsync(timeout, cancellationToken) is { } handle)
             return handle;
 
@@ -132,6 +135,6 @@ internal sealed class LockCommand : CliCommand
         }
 
         throw new CliException(
-            ExitCodes.Timeout, $"The lock '{mutex.Name}' was not free within {Formats.Duration(timeout)}, so the command did not run.{holder}");
+            ExitCodes.Timeout, $"The lock {target} was not free within {Formats.Duration(timeout)}, so the command did not run.{holder}");
     }
 }
