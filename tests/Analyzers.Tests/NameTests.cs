@@ -17,6 +17,7 @@ public sealed class NameTests
     [InlineData("locks.CreateCompositeLock(\"a\", NAME);", "\"/b\"")]
     [InlineData("locks.CreateCompositeLock([\"a\", NAME]);", "\"/b\"")]
     [InlineData("locks.CreateCompositeLock(new[] { \"a\", NAME });", "\"/b\"")]
+    [InlineData("await locks.RunAsync(NAME, ct => Other(ct));", "\"/migrations\"")]
     [InlineData("elections.CreateLeaderLatch(NAME);", "\"/leaders/index\"")]
     public async Task A_name_with_an_extra_slash_is_reported(string call, string name) =>
         Assert.Equal([$"COORD005 {name}"], await Snippet.ReportsAsync(Providers + call.Replace("NAME", name, StringComparison.Ordinal)));

@@ -15,6 +15,12 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
 
     public TimeSpan SafeFor => Checked.SafeFor;
 
+    /// <summary>Whether ownership is lost or past its deadline. After a pause of the process, the lost token is canceled slightly later.</summary>
+    public bool IsLost => hold.SafeFor <= TimeSpan.Zero;
+
+    /// <inheritdoc cref="Hold.WasFoundDeleted"/>
+    public bool WasFoundDeleted => hold.WasFoundDeleted;
+
     /// <summary>The underlying <see cref="Hold"/>. Throws if the handle is disposed.</summary>
     protected Hold Checked
     {

@@ -149,10 +149,11 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>
     /// Deletes a contender and waits for the result. Never throws: the client retries an unconfirmed delete in the background.
     /// </summary>
-    public Task LeaveAsync(Contender contender)
+    /// <returns>True if the znode is known to have been deleted by another client or with its session.</returns>
+    public Task<bool> LeaveAsync(Contender contender)
     {
         // The next waiter sends its reads after the delete, without waiting for the response.
-        Task deleting = DeleteAsync(contender);
+        Task<bool> deleting = DeleteAsync(contender);
         contender.Waiter?.Leave();
         return deleting;
     }
@@ -174,14 +175,14 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public async ValueTask<bool> StandsAsync(Contender contender, CancellationToken cancellationToken) =>
         !BareNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
 
-    private async Task DeleteAsync(Contender contender)
+    private async Task<bool> DeleteAsync(Contender contender)
     {
         try
         {
             if (BareNames)
                 await new BareContenders(context).DeleteAsync(contender.Path, contender.Czxid);
             else
-                await context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None);
+                return !await context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None);
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {
@@ -191,6 +192,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         {
             // The client is closed: the end of its session deletes the znode.
         }
+
+        return false;
     }
 
     /// <summary>Reads the queue, after waiting for the contenders of the same client that are ahead.</summary>

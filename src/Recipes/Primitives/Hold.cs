@@ -33,6 +33,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private ITimer? _watchLater;
     private bool _isWatching;
     private Task? _release;
+    private Task<bool>? _left;
     private int _state;
 
     private Hold(
@@ -75,6 +76,9 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     /// <summary>Whether ownership ended with a release, before any loss.</summary>
     public bool IsReleased => Volatile.Read(ref _state) == Released;
+
+    /// <summary>Whether the release found the znode already deleted, which proves a loss that was not noticed before.</summary>
+    public bool WasFoundDeleted => _left is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Completes when the hold has ended: true if it was lost, false if it was released.</summary>
     public Task<bool> Ended => _ended.Task;
@@ -162,7 +166,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
         using IDisposable? quiet = _isBackground || !held ? CoordinationDiagnostics.SuppressRootSpans() : null;
         StopWatching();
-        Task left = _queue.LeaveAsync(Contender);
+        Task left = _left = _queue.LeaveAsync(Contender);
         try
         {
             // Wait only if ownership was not lost, and only until the session is. An outage can be long, and the delete continues in the

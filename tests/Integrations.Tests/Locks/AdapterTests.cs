@@ -32,6 +32,19 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
 
     private string ConnectionString => _server.ConnectionString + _chroot;
 
+    [Fact]
+    public async Task Linked_sources_of_locks_and_leases_are_canceled_with_the_session()
+    {
+        await using IDistributedSynchronizationHandle held = await First.CreateLock("linked").AcquireAsync();
+        await using IDistributedSynchronizationHandle lease = await First.CreateSemaphore("linked-pool", 1).AcquireAsync();
+        using CancellationTokenSource ofLock = held.CreateLinkedTokenSource();
+        using CancellationTokenSource ofLease = lease.CreateLinkedTokenSource();
+
+        await _first.DisposeAsync();
+
+        Assert.True(ofLock.IsCancellationRequested && ofLease.IsCancellationRequested);
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData("keyed")]

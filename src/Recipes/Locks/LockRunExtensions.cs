@@ -1,0 +1,120 @@
+using System.Runtime.ExceptionServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Provides extension methods that run work while a lock is held.</summary>
+public static class LockRunExtensions
+{
+    /// <summary>Acquires a lock, runs the work and releases the lock. It waits for the lock indefinitely.</summary>
+    /// <param name="locks">The provider.</param>
+    /// <param name="name">The name of the lock. See <see cref="IDistributedLockProvider.CreateLock"/>.</param>
+    /// <param name="work">
+    /// The work. Its token is canceled when the lock is lost or <paramref name="cancellationToken"/> is canceled. It does not run in the
+    /// caller's synchronization context.
+    /// </param>
+    /// <param name="cancellationToken">A token to cancel the wait and the work.</param>
+    /// <returns>A task that completes when the work has ended and the lock is released.</returns>
+    /// <exception cref="LockLostException">The lock was lost before the work ended, even if the work completed.</exception>
+    /// <exception cref="ConnectionUnavailableException">No server responded in time. The work did not run.</exception>
+    public static Task RunAsync(
+        this IDistributedLockProvider locks, string name, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
+        locks.RunAsync(name, timeout: null, work, cancellationToken);
+
+    /// <inheritdoc cref="RunAsync(IDistributedLockProvider, string, Func{CancellationToken, Task}, CancellationToken)"/>
+    /// <typeparam name="T">The type of the work's result.</typeparam>
+    /// <returns>The work's result.</returns>
+    public static Task<T> RunAsync<T>(
+        this IDistributedLockProvider locks, string name, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
+        locks.RunAsync(name, timeout: null, work, cancellationToken);
+
+    /// <summary>Acquires a lock within a timeout, runs the work and releases the lock.</summary>
+    /// <param name="locks">The provider.</param>
+    /// <param name="name">The name of the lock. See <see cref="IDistributedLockProvider.CreateLock"/>.</param>
+    /// <param name="timeout">The maximum time to wait for the lock, or <see langword="null"/> for no limit. It does not limit the work.</param>
+    /// <param name="work">
+    /// The work. Its token is canceled when the lock is lost or <paramref name="cancellationToken"/> is canceled. It does not run in the
+    /// caller's synchronization context.
+    /// </param>
+    /// <param name="cancellationToken">A token to cancel the wait and the work.</param>
+    /// <returns>A task that completes when the work has ended and the lock is released.</returns>
+    /// <exception cref="LockLostException">The lock was lost before the work ended, even if the work completed.</exception>
+    /// <exception cref="TimeoutException">Another caller still held the lock after the timeout. The work did not run.</exception>
+    /// <exception cref="ConnectionUnavailableException">No server responded in time. The work did not run.</exception>
+    public static Task RunAsync(
+        this IDistributedLockProvider locks,
+        string name,
+        TimeSpan? timeout,
+        Func<CancellationToken, Task> work,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return locks.RunAsync(name, timeout, WorkAsync, cancellationToken);
+
+        async Task<bool> WorkAsync(CancellationToken token)
+        {
+            await work(token);
+            return true;
+        }
+    }
+
+    /// <inheritdoc cref="RunAsync(IDistributedLockProvider, string, TimeSpan?, Func{CancellationToken, Task}, CancellationToken)"/>
+    /// <typeparam name="T">The type of the work's result.</typeparam>
+    /// <returns>The work's result.</returns>
+    public static Task<T> RunAsync<T>(
+        this IDistributedLockProvider locks,
+        string name,
+        TimeSpan? timeout,
+        Func<CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(locks);
+        ArgumentNullException.ThrowIfNull(work);
+        return RunUnderAsync(locks.CreateLock(name), timeout, work, cancellationToken);
+    }
+
+    private static async Task<T> RunUnderAsync<T>(
+        IDistributedLock mutex, TimeSpan? timeout, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+    {
+        await CallerContext.Leave();
+        IDistributedLockHandle handle = await mutex.AcquireAsync(timeout, cancellationToken);
+        T result = default!;
+        Exception? failure = null;
+        ZnodePath? path;
+        bool isLost;
+        await using (handle)
+        {
+            using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken);
+            try
+            {
+                linked.Token.ThrowIfCancellationRequested();
+                result = await work(linked.Token);
+            }
+            catch (Exception e)
+            {
+                failure = e;
+            }
+
+            // Check before the release. A session that ends during the release has still protected all of the work.
+            isLost = handle.HandleLostToken.IsCancellationRequested || handle is HoldHandle { IsLost: true };
+            path = handle.HolderPath;
+        }
+
+        if (isLost || handle is HoldHandle { WasFoundDeleted: true })
+        {
+            throw new LockLostException(
+                $"Lost the lock{(path is { } znode ? $" {znode.Parent}" : "")} while its work was running, because the session ended or the "
+                + "lock's znode was deleted. Another holder may have run at the same time. Check what the work did before you repeat it.",
+                path,
+                failure);
+        }
+
+        // Callers compare the exception's token with their own.
+        if (failure is OperationCanceledException && cancellationToken.IsCancellationRequested)
+            throw new OperationCanceledException(failure.Message, failure, cancellationToken);
+        if (failure is not null)
+            ExceptionDispatchInfo.Throw(failure);
+        return result;
+    }
+}

@@ -1,0 +1,99 @@
+using Coordination.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>The linked sources of handles, and the overloads that take only a token.</summary>
+public sealed class CancellationTests() : RecipeContract(new FakeWorld())
+{
+    [Fact]
+    public async Task A_linked_source_follows_its_own_caller_only()
+    {
+        using var caller = new CancellationTokenSource();
+        await using IDistributedLockHandle handle = await _one.CreateLock("/a").AcquireAsync();
+        using CancellationTokenSource work = handle.CreateLinkedTokenSource(caller.Token);
+        using CancellationTokenSource other = handle.CreateLinkedTokenSource();
+
+        await caller.CancelAsync();
+
+        Assert.True(work.IsCancellationRequested);
+        Assert.False(other.IsCancellationRequested || handle.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_deleted_znode_cancels_earlier_and_later_sources_but_not_disposed_ones()
+    {
+        await using IDistributedCompositeLockHandle both = await _one.CreateCompositeLock(["/a", "/b"]).AcquireAsync();
+        using CancellationTokenSource earlier = both.CreateLinkedTokenSource();
+        CancellationTokenSource disposed = both.CreateLinkedTokenSource();
+        disposed.Dispose();
+
+        await _two.DeleteAsync(both.Holds[1].HolderPath!.Value);
+        Assert.False(await both.Holds[1].ConfirmAsync());
+        await RecipeWorld.UntilCancelledAsync(earlier.Token);
+
+        using CancellationTokenSource later = both.CreateLinkedTokenSource();
+        Assert.True(later.IsCancellationRequested);
+        Assert.False(disposed.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task The_session_forgets_the_sources_of_a_released_lock()
+    {
+        IDistributedLockHandle handle = await _one.CreateLock("/a").AcquireAsync();
+        using CancellationTokenSource work = handle.CreateLinkedTokenSource();
+
+        await handle.DisposeAsync();
+        await World.EndSessionAsync(_one);
+
+        Assert.False(work.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Overloads_with_only_a_token_wait_until_it_is_canceled_unless_they_try()
+    {
+        using var cancel = new CancellationTokenSource();
+        CancellationToken ct = cancel.Token;
+        await using IDistributedLockHandle held = await _two.CreateLock("/lock").AcquireAsync(ct);
+        await using IDistributedWriteLockHandle writer = await _two.CreateReaderWriterLock("/rw").AcquireWriteLockAsync(ct);
+        await using IDistributedSemaphoreLeases leases = await _two.CreateSemaphore("/pool", 2).AcquireAsync(2, ct);
+        await using IJobRun? run = await _two.CreateJobLease("/job").TryBeginAsync(ct);
+        await _two.CreateBarrier("/gate").CloseAsync(ct);
+        await using IBarrierStay inside = await _two.CreateDoubleBarrier("/round", 1).EnterAsync(ct);
+        await using IBarrierStay stay = await _one.CreateDoubleBarrier("/round", 1).EnterAsync(ct);
+        IDistributedLock mutex = _one.CreateLock("/lock");
+        IDistributedCompositeLock composite = _one.CreateCompositeLock(["/lock"]);
+        IDistributedReaderWriterLock shared = _one.CreateReaderWriterLock("/rw");
+        IDistributedSemaphore pool = _one.CreateSemaphore("/pool", 2);
+
+        object?[] tries =
+        [
+            await mutex.TryAcquireAsync(ct), await composite.TryAcquireAsync(ct), await shared.TryAcquireReadLockAsync(ct),
+            await shared.TryAcquireWriteLockAsync(ct), await pool.TryAcquireAsync(ct), await pool.TryAcquireAsync(2, ct),
+            await _one.CreateJobLease("/job").TryBeginAsync(ct),
+        ];
+        Task[] waits =
+        [
+            mutex.AcquireAsync(ct).AsTask(), composite.AcquireAsync(ct).AsTask(), shared.AcquireReadLockAsync(ct).AsTask(),
+            shared.AcquireWriteLockAsync(ct).AsTask(), pool.AcquireAsync(ct).AsTask(), pool.AcquireAsync(2, ct).AsTask(),
+            _one.CreateBarrier("/gate").WaitAsync(ct).AsTask(), _one.CreateDoubleBarrier("/pair", 2).EnterAsync(ct).AsTask(),
+            stay.LeaveAsync(ct).AsTask(),
+        ];
+        await RecipeWorld.UntilChildrenAsync(_two, "/lock", 3);
+        await cancel.CancelAsync();
+
+        Assert.All(tries, Assert.Null);
+        foreach (Task wait in waits)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait.WaitAsync(Hang.Limit));
+    }
+
+    [Fact]
+    public async Task Calls_with_default_or_null_are_not_ambiguous()
+    {
+        IDistributedLock mutex = _one.CreateLock("/a");
+
+        await (await mutex.AcquireAsync(default)).DisposeAsync();
+        await using IDistributedLockHandle held = await mutex.AcquireAsync(null);
+
+        Assert.Null(await mutex.TryAcquireAsync(default));
+    }
+}

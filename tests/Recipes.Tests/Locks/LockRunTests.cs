@@ -1,0 +1,143 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>Runs work under a lock with <c>RunAsync</c>.</summary>
+public abstract class LockRunContract(RecipeWorld world) : RecipeContract(world)
+{
+    private IDistributedLockProvider Locks => _one.CreateLockProvider();
+
+    private IDistributedLock Other => _two.CreateLockProvider().CreateLock("job");
+
+    [Fact]
+    public async Task The_lock_is_held_during_the_work_and_released_afterward()
+    {
+        int result = await Locks.RunAsync("job", async ct => await Other.TryAcquireAsync(ct) is null ? 42 : 0);
+
+        Assert.Equal(42, result);
+        Assert.Null((await Other.InspectAsync()).Holder);
+    }
+
+    [Fact]
+    public async Task An_exception_of_the_work_releases_the_lock_and_reaches_the_caller()
+    {
+        var failure = new InvalidOperationException();
+
+        Assert.Same(failure, await Assert.ThrowsAsync<InvalidOperationException>(() => Locks.RunAsync("job", _ => Task.FromException(failure))));
+        Assert.Null((await Other.InspectAsync()).Holder);
+    }
+
+    [Fact]
+    public async Task The_work_does_not_run_after_a_timeout()
+    {
+        await using IDistributedLockHandle held = await Other.AcquireAsync();
+
+        await Assert.ThrowsAsync<TimeoutException>(
+            () => Locks.RunAsync("job", TimeSpan.Zero, static _ => Task.FromException(new InvalidOperationException())));
+    }
+
+    [Fact]
+    public async Task Cancellation_reaches_the_work_and_is_reported_with_the_callers_token()
+    {
+        using var cancel = new CancellationTokenSource();
+
+        Task running = Locks.RunAsync("job", ct => Task.WhenAll(Task.Delay(Timeout.Infinite, ct), cancel.CancelAsync()), cancel.Token);
+
+        OperationCanceledException thrown = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(Hang.Limit));
+        Assert.Equal(cancel.Token, thrown.CancellationToken);
+        Assert.Null((await Other.InspectAsync()).Holder);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lost_session_throws_whether_or_not_the_work_does(bool workThrows)
+    {
+        LockLostException lost = await Assert.ThrowsAsync<LockLostException>(() => Locks.RunAsync("job", async ct =>
+        {
+            await World.EndSessionAsync(_one);
+            await RecipeWorld.UntilCancelledAsync(ct);
+            if (workThrows)
+                ct.ThrowIfCancellationRequested();
+        }));
+
+        Assert.StartsWith("Lost the lock /locks/job while", lost.Message, StringComparison.Ordinal);
+        Assert.Equal(workThrows, lost.InnerException is OperationCanceledException);
+    }
+
+    [Fact]
+    public Task A_deleted_znode_throws_even_if_the_work_ends_before_the_client_notices() =>
+        Assert.ThrowsAsync<LockLostException>(() => Locks.RunAsync(
+            "job", async ct => await _two.DeleteAsync((await Other.InspectAsync(ct)).Holder!.Path, cancellationToken: CancellationToken.None)));
+}
+
+public sealed class LockRunOnEmbeddedServerTests() : LockRunContract(new EmbeddedWorld());
+
+public sealed class LockRunInMemoryTests() : LockRunContract(new FakeWorld())
+{
+    [Fact]
+    public async Task A_session_that_ends_during_the_release_does_not_fail_the_work()
+    {
+        var client = (FakeClient)_one;
+        var outage = new TaskCompletionSource();
+        client.Outage = outage.Task;
+        client.BeforeGuaranteedDelete = () => Task.Run(client.NoticeLoss);
+
+        Assert.Equal(42, await client.CreateLockProvider().RunAsync("job", static _ => Task.FromResult(42)));
+        outage.SetResult();
+    }
+}
+
+/// <summary>The pattern for work that runs once at startup, as docs/recipes/locks.md shows it.</summary>
+public sealed class StartupWorkTests
+{
+    [Fact]
+    public async Task Instances_start_only_after_one_of_them_has_completed_the_work()
+    {
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        int attempts = 0;
+        int completed = 0;
+
+        bool[] started = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(StartAsync))).WaitAsync(Hang.Limit);
+
+        Assert.Equal((3, 2, 1), (started.Count(static one => one), attempts, completed));
+
+        async Task<bool> StartAsync()
+        {
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+            builder.Configuration["ConnectionStrings:Coordination"] = $"{server.ConnectionString}/shop";
+            builder.AddCoordination().UseTestClock();
+            using IHost app = builder.Build();
+            var client = app.Services.GetRequiredService<ICoordinationClient>();
+            try
+            {
+                await app.Services.GetRequiredService<IDistributedLockProvider>().RunAsync("import-catalog", async ct =>
+                {
+                    ZnodePath done = "/startup/import-catalog-v1";
+                    if (await client.ExistsAsync(done, ct) is not null)
+                        return;
+
+                    // The first attempt fails, so the next instance repeats the work.
+                    if (Interlocked.Increment(ref attempts) == 1)
+                        throw new InvalidDataException();
+                    Interlocked.Increment(ref completed);
+                    await client.CreateOrSetAsync(done, "done", ct);
+                });
+            }
+            catch (InvalidDataException)
+            {
+                return false;
+            }
+
+            Assert.Equal(1, Volatile.Read(ref completed));
+            await app.StartAsync();
+            await app.StopAsync();
+            return true;
+        }
+    }
+}
