@@ -19,7 +19,7 @@ internal sealed class BoardLeader(ICoordinationClient client) : ElectedBackgroun
 
     protected override async Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken)
     {
-        using var resigned = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        using CancellationTokenSource resigned = term.CreateLinkedTokenSource(stoppingToken);
         Volatile.Write(ref _term, resigned);
         try
         {

@@ -53,9 +53,9 @@ internal sealed class BoardLock(IDistributedLockProvider locks) : IAsyncDisposab
         try
         {
             _state.OnNext(LockState.Waiting);
-            await using IDistributedLockHandle handle = await Lock.AcquireAsync(cancellationToken: stop);
+            await using IDistributedLockHandle handle = await Lock.AcquireAsync(stop);
             _state.OnNext(LockState.Held);
-            using var ends = CancellationTokenSource.CreateLinkedTokenSource(stop, handle.HandleLostToken);
+            using CancellationTokenSource ends = handle.CreateLinkedTokenSource(stop);
             await Task.Delay(Timeout.Infinite, ends.Token);
         }
         catch (OperationCanceledException)

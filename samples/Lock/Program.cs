@@ -34,9 +34,10 @@ async Task<long> WorkAsync(string worker)
             + $"({queue.Waiters.Count()} waiting, safe for {handle.SafeFor.TotalSeconds:F1} s)");
         try
         {
-            // Pass the fencing token with every read and write, and stop working when HandleLostToken is canceled.
+            // Pass the fencing token with every read and write, and stop working when the lock is lost.
+            using CancellationTokenSource work = handle.CreateLinkedTokenSource();
             int? balance = table.Claim(handle.FencingToken);
-            await Task.Delay(100, handle.HandleLostToken);
+            await Task.Delay(100, work.Token);
             if (balance is null || !table.Update(balance.Value + 10, handle.FencingToken))
                 Console.WriteLine($"{worker,-5} was rejected: the table has seen a newer fencing token");
         }

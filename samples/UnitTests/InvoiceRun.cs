@@ -15,8 +15,9 @@ public sealed class InvoiceRun(IDistributedLockProvider locks)
         if (handle is null)
             return null;
 
+        using CancellationTokenSource work = handle.CreateLinkedTokenSource();
         int sent = 0;
-        while (!handle.HandleLostToken.IsCancellationRequested && await sendNext(handle.HandleLostToken))
+        while (!work.IsCancellationRequested && await sendNext(work.Token))
             sent++;
         return sent;
     }

@@ -27,7 +27,7 @@ public sealed class InvoiceRunTests
     {
         using var lost = new CancellationTokenSource();
         var handle = Substitute.For<IDistributedLockHandle>();
-        handle.HandleLostToken.Returns(lost.Token);
+        handle.CreateLinkedTokenSource().Returns(lost);
         var locks = Substitute.For<IDistributedLockProvider>();
         locks.CreateLock("invoices").TryAcquireAsync().Returns(handle);
 
