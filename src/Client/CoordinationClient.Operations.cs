@@ -120,12 +120,7 @@ public sealed partial class CoordinationClient
         _loop.Authenticate(entry);
         try
         {
-            await entry.Acceptance.WaitAsync(_options.OperationTimeout, Time.Timeouts, cancellationToken);
-        }
-        catch (TimeoutException) when (entry.Acceptance.IsCompleted)
-        {
-            // A starved thread pool runs timers before continuations.
-            await entry.Acceptance;
+            await Time.WaitAsync(entry.Acceptance, _options.OperationTimeout, cancellationToken);
         }
         catch (TimeoutException e)
         {

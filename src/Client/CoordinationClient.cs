@@ -94,15 +94,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
     {
         await LeaveContext.Now();
         await OpenAsync(cancellationToken);
-        Task<SessionInfo> connected = _loop.Publisher.WhenConnected;
         try
         {
-            return await connected.WaitAsync(_options.ConnectTimeout, Time.Timeouts, cancellationToken);
-        }
-        catch (TimeoutException) when (connected.IsCompleted)
-        {
-            // A starved thread pool runs timers before continuations.
-            return await connected;
+            return await Time.WaitAsync(_loop.Publisher.WhenConnected, _options.ConnectTimeout, cancellationToken);
         }
         catch (TimeoutException e)
         {

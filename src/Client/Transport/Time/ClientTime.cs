@@ -60,6 +60,26 @@ internal sealed class ClientTime
         }
     }
 
+    /// <summary>Waits for a task. A completed task never times out, although a starved thread pool runs timers before continuations.</summary>
+    public async Task WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await task.WaitAsync(timeout, Timeouts, cancellationToken);
+        }
+        catch (TimeoutException) when (task.IsCompleted)
+        {
+            await task;
+        }
+    }
+
+    /// <inheritdoc cref="WaitAsync(Task, TimeSpan, CancellationToken)"/>
+    public async ValueTask<T> WaitAsync<T>(Task<T> task, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await WaitAsync((Task)task, timeout, cancellationToken);
+        return await task;
+    }
+
     private static IClientClock ClockOf(TimeProvider time) => time == TimeProvider.System ? SuspendAwareClock.Instance : new ProviderClock(time);
 
     private sealed class ProviderClock(TimeProvider time) : IClientClock
