@@ -71,8 +71,19 @@ public static class LockRunExtensions
     {
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentNullException.ThrowIfNull(work);
+        if (IsTask(typeof(T)))
+        {
+            throw new ArgumentException(
+                "The work's result is itself a task, so the lock would be released while that task is still running. "
+                + "Await it inside the work, as in 'async ct => await SaveAsync(ct)'.",
+                nameof(work));
+        }
+
         return RunUnderAsync(locks.CreateLock(name), timeout, work, cancellationToken);
     }
+
+    private static bool IsTask(Type type) => typeof(Task).IsAssignableFrom(type) || type == typeof(ValueTask)
+        || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>));
 
     private static async Task<T> RunUnderAsync<T>(
         IDistributedLock mutex, TimeSpan? timeout, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)

@@ -91,6 +91,21 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeWorld())
         Assert.Equal(42, await client.CreateLockProvider().RunAsync("job", static _ => Task.FromResult(42)));
         outage.SetResult();
     }
+
+    /// <summary>The compiler infers these result types from <c>async ct => SaveAsync(ct)</c>, which lacks an <c>await</c>.</summary>
+    [Fact]
+    public async Task Work_whose_result_is_a_task_is_rejected()
+    {
+        IDistributedLockProvider locks = _one.CreateLockProvider();
+
+        await RejectsAsync<Task>();
+        await RejectsAsync<Task<int>>();
+        await RejectsAsync<ValueTask>();
+        await RejectsAsync<ValueTask<int>>();
+
+        Task RejectsAsync<T>() => Assert.ThrowsAsync<ArgumentException>(
+            "work", () => locks.RunAsync("job", static _ => Task.FromException<T>(new InvalidOperationException())));
+    }
 }
 
 /// <summary>The pattern for work that runs once at startup, as docs/recipes/locks.md shows it.</summary>
