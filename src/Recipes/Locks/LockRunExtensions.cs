@@ -96,7 +96,9 @@ public static class LockRunExtensions
         bool isLost;
         await using (handle)
         {
-            using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken);
+            // A mocking library replaces the interface's default method with one that returns null.
+            using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken)
+                ?? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handle.HandleLostToken);
             try
             {
                 linked.Token.ThrowIfCancellationRequested();

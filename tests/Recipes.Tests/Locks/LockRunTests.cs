@@ -4,6 +4,7 @@ using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
@@ -90,6 +91,21 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeWorld())
 
         Assert.Equal(42, await client.CreateLockProvider().RunAsync("job", static _ => Task.FromResult(42)));
         outage.SetResult();
+    }
+
+    [Fact]
+    public async Task A_mocked_handle_needs_only_its_lost_token()
+    {
+        using var lost = new CancellationTokenSource();
+        IDistributedLockHandle handle = Substitute.For<IDistributedLockHandle>();
+        handle.HandleLostToken.Returns(lost.Token);
+        IDistributedLockProvider locks = Substitute.For<IDistributedLockProvider>();
+        locks.CreateLock("job").AcquireAsync().ReturnsForAnyArgs(new ValueTask<IDistributedLockHandle>(handle));
+
+        Assert.Equal(42, await locks.RunAsync("job", static _ => Task.FromResult(42)));
+
+        Task running = locks.RunAsync("job", ct => Task.WhenAll(Task.Delay(Timeout.Infinite, ct), lost.CancelAsync()));
+        await Assert.ThrowsAsync<LockLostException>(() => running.WaitAsync(Hang.Limit));
     }
 
     /// <summary>The compiler infers these result types from <c>async ct => SaveAsync(ct)</c>, which lacks an <c>await</c>.</summary>
