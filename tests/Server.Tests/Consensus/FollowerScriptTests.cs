@@ -134,7 +134,7 @@ public sealed class FollowerScriptTests
             "Commit 0x200000001", "NewLeader 0x200000000");
         link.Says();
         link.Hears("Commit 0x200000002", CoreScript.Packet("Proposal", Z(2, 3)), CoreScript.Packet("Proposal", Z(2, 4)), "Commit 0x200000003", "UpToDate -1");
-        Assert.Equal(["Ack 0x200000000", "Ack 0x200000002", "Ack 0x200000003", "Ack 0x200000004"], link.Says());
+        Assert.Equal(["Ack 0x200000002", "Ack 0x200000003", "Ack 0x200000000", "Ack 0x200000004"], link.Says());
         Assert.Equal([Z(2, 1), Z(2, 2), Z(2, 3)], script.Delivered.Select(static entry => entry.Zxid));
     }
 

@@ -1,5 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Roles;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Tests.Consensus.World;
 using Coordination.Server.Threading;
@@ -94,6 +95,31 @@ public sealed class ReplicationLagTests
         }
 
         Assert.Equal((true, 1), (leader.IsClosed, follower.Core.SnapshotWantedIn));
+    }
+
+    [Theory]
+    [InlineData("Diff 0x0")]
+    [InlineData("Snapshot 0x0")]
+    public void Follower_applies_later_commits_while_it_waits_for_UPTODATE(string method)
+    {
+        (CoreScript follower, ScriptLink leader) = Follower();
+        leader.Hears(method);
+        follower.Turn(core => core.SnapshotLoaded(leader.Link));
+        leader.Hears("NewLeader 0x100000000");
+        leader.Says();
+
+        // One proposal is always uncommitted, as under pipelined writes.
+        Zxid[] zxids = [.. Enumerable.Range(1, 3 * PendingEntries.MaxTakenBytes / EntryBytes).Select(static i => Zxid.Create(1, (uint)i))];
+        leader.Hears(CoreScript.Packet("Proposal", zxids[0]));
+        for (int i = 1; i < zxids.Length; i++)
+            leader.Hears(CoreScript.Packet("Proposal", zxids[i]), $"Commit {zxids[i - 1]}");
+        Assert.Equal(zxids[..^1], follower.Delivered.Select(static entry => entry.Zxid));
+        Assert.InRange(leader.Link.Pending!.Bytes, EntryBytes, PendingEntries.MaxTakenBytes + (2 * EntryBytes));
+        Assert.Equal(zxids[..^1].Select(static zxid => $"Ack {zxid}"), leader.Says());
+        Assert.False(follower.Core.Status.IsEstablished);
+
+        leader.Hears("UpToDate -1");
+        Assert.Equal(["Ack 0x100000000", $"Ack {zxids[^1]}"], leader.Says());
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal sealed partial class FollowingRole(ZabPeer peer, long leader) : Learner
     /// <summary>Acknowledges each newly fsynced entry with its own packet, in zxid order.</summary>
     public override void Persisted()
     {
-        if (!IsServing)
+        if (Stage < LearningStage.AwaitingUpToDate)
             return;
 
         History history = Peer.History;

@@ -140,13 +140,32 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
         return true;
     }
 
+    /// <summary>
+    /// Logs and commits the entries that the leader has committed since NEWLEADER, because UPTODATE waits behind a backlog that need not
+    /// fit in memory. Such a commit in the leader's own epoch proves that it is established. Call it only when that epoch is on disk.
+    /// </summary>
+    public void TakeLaterCommits()
+    {
+        if (_pending.Committed <= SynchronizedTo || _pending.Committed.Epoch != peer.Epochs.Current)
+            return;
+
+        Log(committedOnly: true);
+        CommitHistory();
+    }
+
     /// <summary>Handles UPTODATE: the synchronized history is committed, and the later proposals are logged like any other.</summary>
     public void Finish()
     {
         InvariantException.Require(_isComplete, "A learner began to serve before it had the leader's history.");
-        Zxid committed = _pending.Committed;
         Log(committedOnly: false);
-        History.Commit(committed > SynchronizedTo ? committed : SynchronizedTo);
+        CommitHistory();
+    }
+
+    private void CommitHistory()
+    {
+        if (History.Committed <= SynchronizedTo)
+            peer.Guard.Adopt(check.Gaps);
+        History.Commit(_pending.Committed > SynchronizedTo ? _pending.Committed : SynchronizedTo);
     }
 
     private (SyncFailure, string)? BeginTruncation(Zxid last)
@@ -218,7 +237,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
 
         LogCommitted();
 
-        // Logged entries stay in memory until this server may serve, whereas a snapshot absorbs them as they arrive.
+        // Logged entries stay in memory until the leader is known to be established, whereas a snapshot absorbs them at once.
         if (IsSnapshot || _receivedBytes <= peer.Options.MaxBacklogBytes)
             return null;
         RequestSnapshot();

@@ -54,7 +54,8 @@ internal abstract partial class LearnerRole
                 Violate($"unexpected {packet.Type} packet in stage {Stage}");
                 break;
             default:
-                Fails(_receiver.Receive(packet));
+                if (!Fails(_receiver.Receive(packet)) && Stage == LearningStage.AwaitingUpToDate)
+                    _receiver.TakeLaterCommits();
                 break;
         }
     }
@@ -78,7 +79,6 @@ internal abstract partial class LearnerRole
         Stage = LearningStage.Serving;
         Acknowledge(Zxid.Create(_epoch, 0));
         _receiver.Finish();
-        Peer.Guard.Adopt(_check.Gaps);
         Peer.SnapshotWantedIn = 0;
         Peer.Masters.Succeed();
         Peer.Election.Establish(_epoch);

@@ -5,6 +5,9 @@ namespace Coordination.Server.Consensus.Roles;
 /// <summary>The entries that a learner receives during synchronization, and how many of them are committed and logged.</summary>
 internal sealed class PendingEntries
 {
+    /// <summary>How many bytes of taken entries may stay in memory, because later entries share their buffer.</summary>
+    public const int MaxTakenBytes = 32 << 10;
+
     private LogBatch _entries = new();
     private int _taken;
     private int _committed;
@@ -71,28 +74,39 @@ internal sealed class PendingEntries
     /// <summary>Skips the committed entries, which are already in the log.</summary>
     public void SkipCommitted() => _taken = _committed;
 
-    /// <summary>Releases the memory if all entries were taken.</summary>
+    /// <summary>Releases the memory of the taken entries. The rest is copied only if it is smaller, so the cost stays linear.</summary>
     public void Shrink()
     {
-        if (_taken < _entries.Entries.Count)
-            return;
-
-        _entries.Clear();
-        _taken = _committed = 0;
+        if (_taken == _entries.Entries.Count)
+        {
+            _entries.Clear();
+            _taken = _committed = 0;
+        }
+        else if (_entries.Entries[_taken].Offset > Math.Max(MaxTakenBytes, Bytes / 2))
+        {
+            RemoveFirst(_taken).Bytes.Dispose();
+        }
     }
 
     /// <summary>Takes all committed entries as one batch.</summary>
     public LogBatch Detach()
     {
         InvariantException.Require(_taken == 0, "Pending entries cannot be taken all at once after some were taken singly.");
-        LogBatch all = _entries;
-        LogBatch committed = new();
-        LogBatch rest = new();
-        for (int i = 0; i < all.Entries.Count; i++)
-            (i < _committed ? committed : rest).Add(all.Entries[i].Zxid, all[i]);
-        all.Bytes.Dispose();
-        _entries = rest;
-        _committed = 0;
-        return committed;
+        return RemoveFirst(_committed);
+    }
+
+    /// <summary>Returns the first entries in their buffer, and keeps a copy of the rest.</summary>
+    private LogBatch RemoveFirst(int count)
+    {
+        LogBatch first = _entries;
+        _entries = new LogBatch();
+        for (int i = count; i < first.Entries.Count; i++)
+            _entries.Add(first.Entries[i].Zxid, first[i]);
+        if (count < first.Entries.Count)
+            first.Bytes.Truncate(first.Entries[count].Offset);
+        first.Entries.RemoveRange(count, first.Entries.Count - count);
+        _committed -= count;
+        _taken = 0;
+        return first;
     }
 }
