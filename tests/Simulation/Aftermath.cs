@@ -4,11 +4,11 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation;
 
-/// <summary>How every run ends: what went wrong heals, progress is demanded, and every tree is compared with the model.</summary>
+/// <summary>The final checks of every run: heals all faults, requires progress, and compares every tree with the model.</summary>
 internal sealed class Aftermath(SimulatedWorld world)
 {
-    /// <summary>Nothing goes wrong any more: within a bound there is a leader, everybody serves, and every client gets answers.</summary>
-    /// <param name="mayLose">Whether a minority may stay down for good.</param>
+    /// <summary>Ends all faults, and requires that a leader is elected, all members serve and all clients get responses in time.</summary>
+    /// <param name="mayLose">Whether a minority may stay down permanently.</param>
     public void Heal(bool mayLose)
     {
         world.Faults.End(mayLose);
@@ -19,8 +19,9 @@ internal sealed class Aftermath(SimulatedWorld world)
         long slowness = world.Plan.Slowness;
         Until((tick * 60) + slowness, "L1", "a leader, and all others serve", () => IsWhole());
 
-        // Whoever has lost a leader without a word finds out after syncLimit, and a tick later the leader itself; who was on the way to one, after
-        // initLimit; and an election may wait as long for somebody who has more. While members change, others stand in each round of five seconds.
+        // A follower detects a silent leader after syncLimit, and the leader notices one tick later. A follower that was synchronizing
+        // needs initLimit, and an election may wait as long again for a member with a longer log. During a reconfiguration, each election
+        // round of five seconds has different candidates.
         long limit = (tick * (world.Plan.SyncLimit + 1 + (2 * RunPlan.InitLimit))) + slowness + (world.Plan.Reconfigures ? 10_000_000 : 0);
         if (world.Rules.Outage > limit)
             throw new ViolationException("L1", $"the first commit came {world.Rules.Outage / 1000} ms after the healing, and had {limit / 1000} ms");
@@ -32,7 +33,7 @@ internal sealed class Aftermath(SimulatedWorld world)
             throw new ViolationException("L2", $"{world.Rules.Leaders - leaders} leaders were established after nothing went wrong any more");
     }
 
-    /// <summary>Clients ask for nothing more, everything settles, and every tree is that of the model.</summary>
+    /// <summary>Stops the clients, waits until the ensemble is idle, and compares every tree with the model.</summary>
     public void Compare()
     {
         foreach (SimulatedClient client in world.Clients)
@@ -47,12 +48,12 @@ internal sealed class Aftermath(SimulatedWorld world)
         }
     }
 
-    /// <summary>When the last server goes on that stands still, or whose disk does: until then it cannot do its part.</summary>
+    /// <summary>The time at which the last paused server or delayed disk resumes.</summary>
     private long OnTheMoveFrom => Math.Max(world.Now, world.Servers.Max(static server => server.HeldUpUntil));
 
     /// <summary>
-    /// Patience counts from when everybody has gone on. That holds for every wait, since a server that stands still looks as it did before, also like
-    /// a leader that serves.
+    /// Runs until a condition holds. The timeout starts when all servers have resumed, because a paused server keeps its old state and may
+    /// still look like a serving leader.
     /// </summary>
     private void Until(long patience, string rule, string what, Func<bool> condition)
     {
@@ -67,7 +68,7 @@ internal sealed class Aftermath(SimulatedWorld world)
 
     private string Clients() => string.Join("\n  ", world.Clients.Select(static client => client.ToString()));
 
-    /// <summary>Whether a voter leads, and all members follow it in their roles. Who is no member has no claim.</summary>
+    /// <summary>Whether a voter leads and all members follow it in their configured roles. Non-members are ignored.</summary>
     private bool IsWhole()
     {
         Rules.MemberList members = world.Rules.Members.Present;

@@ -1,14 +1,13 @@
 namespace Coordination.Simulation;
 
 /// <summary>
-/// Chance that is the same for ever: SplitMix64, independent of what the platform makes of <see cref="Random"/>. One for each purpose, so that
-/// less of one thing does not change the others.
+/// A SplitMix64 random source, which is reproducible across .NET versions, unlike <see cref="Random"/>. Each purpose has its own instance,
+/// so that fewer draws for one purpose do not affect the others.
 /// </summary>
 internal sealed class Chance(ulong seed)
 {
     private ulong _state = seed;
 
-    /// <summary>64 bits.</summary>
     public ulong Next()
     {
         ulong z = _state += 0x9E3779B97F4A7C15;
@@ -17,27 +16,26 @@ internal sealed class Chance(ulong seed)
         return z ^ (z >> 31);
     }
 
-    /// <summary>A number from 0 up to a limit, exclusive.</summary>
+    /// <summary>A number from 0 (inclusive) to the limit (exclusive).</summary>
     public int Below(int limit) => (int)((Next() >> 33) % (uint)limit);
 
-    /// <summary>A number from one limit up to another, both inclusive.</summary>
+    /// <summary>A number between two inclusive limits.</summary>
     public int Between(int least, int most) => least + Below(most - least + 1);
 
-    /// <summary>True so many times in a thousand.</summary>
+    /// <summary>Returns true with a probability given in thousandths.</summary>
     public bool Happens(int perThousand) => Below(1000) < perThousand;
 
-    /// <summary>A number from 0 up to 1.</summary>
+    /// <summary>A number from 0 (inclusive) to 1 (exclusive).</summary>
     public double Fraction() => (Next() >> 11) * (1.0 / (1L << 53));
 
-    /// <summary>Waiting time until something that happens on average after <paramref name="mean"/>.</summary>
+    /// <summary>An exponentially distributed delay with the given mean.</summary>
     public long Exponential(long mean) => (long)(-Math.Log(1 - Fraction()) * mean);
 
-    /// <summary>One of several.</summary>
     public T Of<T>(params ReadOnlySpan<T> choices) => choices[Below(choices.Length)];
 
-    /// <summary>Chance for another purpose.</summary>
+    /// <summary>Creates an independent random source.</summary>
     public Chance Fork() => new(Next());
 
-    /// <summary>For code that wants the platform's kind.</summary>
+    /// <summary>Creates a <see cref="Random"/> that is seeded from this source.</summary>
     public Random ToRandom() => new((int)(Next() >> 33));
 }

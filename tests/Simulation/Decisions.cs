@@ -1,9 +1,9 @@
 namespace Coordination.Simulation;
 
-/// <summary>Something that chance wants to happen in a run: a fault, or a request of a client.</summary>
-/// <param name="Actor">The number of the client; 0 for a fault.</param>
-/// <param name="Number">Which of the actor's decisions it is; of several faults at one time, each has the same.</param>
-/// <param name="Kind">What.</param>
+/// <summary>A random event of a run: a fault or a client request.</summary>
+/// <param name="Actor">The client's number; 0 for a fault.</param>
+/// <param name="Number">The actor's sequence number. Faults of the same round share a number.</param>
+/// <param name="Kind">The name of the fault or operation.</param>
 internal readonly record struct Decision(int Actor, int Number, string Kind)
 {
     /// <inheritdoc/>
@@ -11,16 +11,16 @@ internal readonly record struct Decision(int Actor, int Number, string Kind)
 }
 
 /// <summary>
-/// Everything that chance has decided in a run. What is left out of a later run of the same seed changes nothing else that is drawn, so that a
-/// run that fails can be made smaller.
+/// Records the random events of a run. Omitting one from a rerun does not change the other draws, which lets the shrinker minimize a
+/// failing run.
 /// </summary>
-/// <param name="kept">The only decisions that are carried out; null for all.</param>
+/// <param name="kept">The only decisions to execute; null for all.</param>
 internal sealed class Decisions(IReadOnlySet<Decision>? kept)
 {
-    /// <summary>What was carried out, in order.</summary>
+    /// <summary>The executed decisions, in order.</summary>
     public List<Decision> Made { get; } = [];
 
-    /// <summary>Whether a decision is carried out.</summary>
+    /// <summary>Records a decision and returns true, unless the shrinker has removed it.</summary>
     public bool Allow(in Decision decision)
     {
         if (kept is not null && !kept.Contains(decision))

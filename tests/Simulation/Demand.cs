@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace Coordination.Simulation;
 
-/// <summary>What many runs must come to together: where time is all they are given, a slow machine would prove as much as a fast one.</summary>
-/// <param name="Hours">Cluster-hours.</param>
-/// <param name="Commits">Entries committed.</param>
-/// <param name="Leaders">Leaders established.</param>
-/// <param name="RunsPerMark">Runs that have hit each mark.</param>
+/// <summary>The minimum coverage of a batch of runs. With only a time limit, a slow machine would pass after testing little.</summary>
+/// <param name="Hours">Simulated cluster-hours.</param>
+/// <param name="Commits">Committed entries.</param>
+/// <param name="Leaders">Established leaders.</param>
+/// <param name="RunsPerMark">The number of runs that must hit each coverage probe.</param>
 internal sealed record Demand(double Hours, long Commits, long Leaders, int RunsPerMark)
 {
-    /// <summary>Reads <c>hours=60,commits=3000000,leaders=8000,marks=5</c>, or some of it.</summary>
-    /// <exception cref="FormatException">It is something else.</exception>
+    /// <summary>Parses <c>hours=60,commits=3000000,leaders=8000,marks=5</c>. Each part is optional.</summary>
+    /// <exception cref="FormatException">The text has another format.</exception>
     public static Demand Parse(string text)
     {
         Demand demand = new(0, 0, 0, 0);
@@ -29,7 +29,6 @@ internal sealed record Demand(double Hours, long Commits, long Leaders, int Runs
         return demand;
     }
 
-    /// <summary>Whether runs have come to it.</summary>
     public bool IsMetBy(Tally tally) => tally.Hours >= Hours && tally.Commits >= Commits && tally.Leaders >= Leaders
         && !tally.MarkedByFewerThan(RunsPerMark).Any();
 }

@@ -5,20 +5,19 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation;
 
 /// <summary>
-/// Disks that lose what was durable: a server comes back with an empty one, or with a copy from earlier. No ensemble survives every loss, so there
-/// is a budget: one server at a time, of which the others need nothing. They follow one leader, have every entry that is committed or that the server
-/// has, and every epoch that it has promised, and decide without it. Then it is to them as if it had never been further.
+/// Faults that lose durable data: a server restarts with an empty disk or an older copy. No ensemble survives every such loss, so only one
+/// server is affected at a time, and only if the others do not need it. They must follow one leader, form a quorum, and have every
+/// committed entry, every entry of that server and every epoch that it has promised.
 /// </summary>
 internal sealed class DiskLosses(SimulatedWorld world)
 {
     private readonly Dictionary<long, DiskCopy> _copies = [];
     private bool _hasMadeStranger;
 
-    /// <summary>Whether there is a copy to set a server back to.</summary>
     public bool HasCopyOf(SimulatedServer server) => _copies.ContainsKey(server.Sid);
 
-    /// <summary>Copies a server's disk for later.</summary>
-    /// <returns>Whether it could be done: not while anything is on its way there.</returns>
+    /// <summary>Copies a server's disk for a later restore.</summary>
+    /// <returns>False if the server is not serving, has unreliable data or has a write in flight.</returns>
     public bool TryCopy(SimulatedServer server)
     {
         if (!server.IsServing || server.IsDiskBusy || !server.Condition.IsReliable)
@@ -27,8 +26,7 @@ internal sealed class DiskLosses(SimulatedWorld world)
         return true;
     }
 
-    /// <summary>A machine ends, and has an empty disk from then on.</summary>
-    /// <returns>Whether there was the budget for it.</returns>
+    /// <summary>Stops a machine and gives it an empty disk, unless the other servers need its data.</summary>
     public bool TryLose(SimulatedServer server)
     {
         if (!IsSpare(server))
@@ -87,8 +85,7 @@ internal sealed class DiskLosses(SimulatedWorld world)
         return quorum.IsHeldBy(left);
     }
 
-    /// <summary>A machine ends, and its disk becomes again what it was when it was copied.</summary>
-    /// <returns>Whether there was the budget for it, and a copy.</returns>
+    /// <summary>Stops a machine and restores its disk from the copy, unless there is no copy or the other servers need its data.</summary>
     public bool TrySetBack(SimulatedServer server)
     {
         if (!IsSpare(server) || !_copies.Remove(server.Sid, out DiskCopy? copy))

@@ -3,37 +3,35 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation;
 
-/// <summary>What goes wrong in a run, drawn again and again while things may go wrong.</summary>
+/// <summary>Injects random faults until the run heals.</summary>
 internal sealed class Faults(SimulatedWorld world, Chance chance)
 {
     private readonly HashSet<long> _failing = [];
 
-    // Of the fault that is decided on at present: what others draw does not depend on it.
+    // The random source of the current fault, so that its draws do not affect other faults.
     private Chance _own = chance.Fork();
     private Chance _round = new(0);
     private int _rounds;
     private bool _isOver;
 
-    /// <summary>Whether nothing goes wrong any more.</summary>
+    /// <summary>Whether fault injection has ended.</summary>
     public bool IsOver => _isOver;
 
-    /// <summary>How often each kind happened.</summary>
+    /// <summary>How often each kind of fault was injected.</summary>
     public SortedDictionary<string, int> Counts { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Whether any disk has ever reached its reserve: then writes may be refused.</summary>
+    /// <summary>Whether any disk has ever reached its reserve, which allows servers to reject writes.</summary>
     public bool HaveFilledDisk { get; private set; }
 
-    /// <summary>Disks that lose what was durable.</summary>
     public DiskLosses Disks { get; } = new(world);
 
-    /// <summary>Servers that stay down for good when the rest heals.</summary>
+    /// <summary>Servers that stay down permanently after the run heals.</summary>
     public HashSet<long> Lost { get; } = [];
 
-    /// <summary>From now on things go wrong.</summary>
     public void Begin() => Next();
 
-    /// <summary>From now on nothing goes wrong any more, and what went wrong is mended; but for a minority, perhaps.</summary>
-    /// <param name="mayLose">Whether some servers may stay down for good.</param>
+    /// <summary>Ends fault injection and heals all faults.</summary>
+    /// <param name="mayLose">Whether a minority may stay down permanently.</param>
     public void End(bool mayLose)
     {
         _isOver = true;
@@ -44,7 +42,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
             while (Lost.Count < lost)
                 Lost.Add(1 + chance.Below(world.Plan.Voters));
 
-            // Where votes weigh differently, few can be too many.
+            // With weighted votes, losing a minority of the servers can lose the quorum.
             if (Disks.AreReliableQuorum(except: Lost))
                 world.Probes.Hit("minority-lost-for-good");
             else
@@ -53,7 +51,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
 
         foreach (SimulatedServer server in world.Servers)
         {
-            // A stranger may stay for good too, and keeps running.
+            // A member with foreign data may also keep that data and keep running.
             if (server.Condition.IsStranger && !(mayLose && chance.Happens(500)))
                 Disks.Wipe(server);
             server.Disk.FailSyncAt = server.Disk.FailWriteAt = 0;
@@ -80,17 +78,17 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         return true;
     }
 
-    /// <summary>Whether the disk of a server was meant to fail.</summary>
+    /// <summary>Consumes an injected disk failure of a server. Returns false if none was injected.</summary>
     public bool MayFail(SimulatedServer server) => _failing.Remove(server.Sid);
 
-    /// <summary>The next sync of a server fails.</summary>
+    /// <summary>Makes a server's next fsync fail.</summary>
     public void FailSync(SimulatedServer victim)
     {
         _failing.Add(victim.Sid);
         victim.FailNextSync();
     }
 
-    /// <summary>A server ends, with its machine or alone.</summary>
+    /// <summary>Kills a server's process or cuts its machine's power.</summary>
     public void Stop(SimulatedServer server, bool isPower, PowerLoss? loss = null)
     {
         world.Trace.Add(world.Now, server.Sid, isPower ? "loses power" : "is killed", server.Shadow.DurableCount);
@@ -106,14 +104,14 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
             world.Probes.Hit("leader-ended");
     }
 
-    /// <summary>A server loses power in the middle of what its disk does, unless nothing goes wrong any more.</summary>
+    /// <summary>Executes a scheduled power loss, unless fault injection has ended.</summary>
     public void StopDoomed(SimulatedServer server)
     {
         if (!_isOver)
             Stop(server, isPower: true);
     }
 
-    /// <summary>Something goes wrong, or does not.</summary>
+    /// <summary>Draws one round of faults.</summary>
     public void Decide()
     {
         if (_isOver)
@@ -166,7 +164,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         if (!_own.Happens(rate))
             return;
 
-        // The leader is hit more often than others.
+        // Prefer the leader as the victim.
         SimulatedServer victim = _own.Happens(500) && world.Leader is { } leader ? leader : world.Servers[_own.Below(world.Servers.Length)];
         if (victim.IsUp != isUp || !world.Decisions.Allow(new Decision(0, _rounds, name)))
             return;
@@ -221,7 +219,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         HaveFilledDisk = true;
         bool isFull = !victim.IsDiskFull;
 
-        // Now and then somebody writes to, or tidies up, all machines.
+        // Sometimes fill or free the disks of all machines at once.
         bool isEverywhere = _own.Happens(200);
         foreach (SimulatedServer server in world.Servers)
         {
@@ -275,7 +273,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
                 Split();
                 break;
             case 4:
-                // Everybody sees one server, which sees everybody.
+                // One server stays connected to all the others.
                 for (int i = 1; i <= servers; i++)
                     ForOthers(i, other => CutUnless(i, other, one));
                 break;

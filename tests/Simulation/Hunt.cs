@@ -4,7 +4,7 @@ using Coordination.Simulation.Scenarios;
 
 namespace Coordination.Simulation;
 
-/// <summary>The program: one run by its seed, a range of them, or as many as fit into some minutes, on all cores.</summary>
+/// <summary>The command line. Runs one seed, a range of seeds, or as many as fit in a time limit, on all cores.</summary>
 internal static class Hunt
 {
     private const string Usage = """
@@ -17,8 +17,8 @@ internal static class Hunt
                --link-states           all states of the links between three servers
         """;
 
-    /// <summary>Runs.</summary>
-    /// <returns>0 if nothing was violated, 1 if something was, or what was demanded is not so, 2 if the arguments make no sense.</returns>
+    /// <summary>Runs the command.</summary>
+    /// <returns>0 on success, 1 if an invariant was violated or coverage was too low, 2 for invalid arguments.</returns>
     public static int Begin(string[] args)
     {
         string? Option(string name) => Array.IndexOf(args, name) is >= 0 and var at && at + 1 < args.Length ? args[at + 1] : null;

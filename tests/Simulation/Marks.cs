@@ -1,9 +1,9 @@
 namespace Coordination.Simulation;
 
-/// <summary>The marks that runs can hit: what is never hit was never tested.</summary>
+/// <summary>The coverage probes, grouped by frequency. A probe that is never hit shows an untested path.</summary>
 internal static class Marks
 {
-    /// <summary>What some of a hundred runs must come to: if they do not, the simulator has become weaker than it was.</summary>
+    /// <summary>Probes that 100 runs must hit. A missing one means that the simulator has lost coverage.</summary>
     public static readonly string[] Common =
     [
         "ConfigurationChanged", "ContainerReaped", "EpochProposed", "Established", "LeaderLost", "LearnerSynced", "LinkClosed", "Note",
@@ -25,14 +25,14 @@ internal static class Marks
         "started-without-files",
     ];
 
-    /// <summary>What some of a thousand runs must come to.</summary>
+    /// <summary>Probes that 1,000 runs must hit.</summary>
     public static readonly string[] Seldom =
     [
         "commit-record-torn", "refused-SessionExpired", "served-despite-blocked-election-port", "served-despite-blocked-quorum-port",
         "multi-growth-refused", "slow-learner-dropped", "sync-failed-at-the-end", "writer-slowed",
     ];
 
-    /// <summary>What hardly ever happens by chance; scenarios lead to some of it.</summary>
+    /// <summary>Probes that random runs almost never hit. Scenarios reach some of them.</summary>
     public static readonly string[] Rare =
     [
         "HandOverFailed", "empty-entry-first", "log-cut-failed", "refused-BadArguments", "session-closed-twice", "session-upgraded-twice",

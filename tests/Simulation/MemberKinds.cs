@@ -3,19 +3,19 @@ using Coordination.Protocol;
 
 namespace Coordination.Simulation;
 
-/// <summary>What tells the members of an ensemble apart: what their votes weigh, and whether they speak as Apache's servers do.</summary>
+/// <summary>How the members differ: their vote weights and protocol versions.</summary>
 internal sealed record MemberKinds
 {
-    /// <summary>All are alike: a majority decides, and each knows the others for ours.</summary>
+    /// <summary>A majority quorum in which every member runs the current version.</summary>
     public static readonly MemberKinds Alike = new();
 
-    /// <summary>Lines of groups and weights as a configuration has them; none where a majority decides.</summary>
+    /// <summary>The group and weight lines of the configuration; empty for a majority quorum.</summary>
     public string Groups { get; init; } = "";
 
-    /// <summary>A bit for each server that speaks as Apache's, by its number.</summary>
+    /// <summary>A bit mask, by server id, of the servers that use Apache ZooKeeper's protocol.</summary>
     public int Apache { get; init; }
 
-    /// <summary>A bit for each server that has only the features of release 0.1.0, by its number.</summary>
+    /// <summary>A bit mask, by server id, of the servers that have only the features of release 0.1.0.</summary>
     public int Released { get; init; }
 
     /// <summary>Whether every server has all features.</summary>
@@ -24,20 +24,16 @@ internal sealed record MemberKinds
     /// <summary>Whether a server has the features that Apache ZooKeeper and release 0.1.0 lack.</summary>
     public bool IsCurrent(long sid) => ((Apache | Released) >> (int)sid & 1) == 0;
 
-    /// <summary>How a server calls itself towards others.</summary>
+    /// <summary>The protocol version that a server announces.</summary>
     public int VersionOf(long sid) => IsCurrent(sid) ? LearnerInfo.ExtendedVersion
         : (Apache >> (int)sid & 1) == 1 ? LearnerInfo.ApacheVersion
         : LearnerInfo.OwnVersion;
 
-    /// <summary>The members, with what their votes weigh.</summary>
+    /// <summary>Adds the groups and weights to a configuration.</summary>
     public QuorumConfiguration Weigh(QuorumConfiguration members) =>
         Groups.Length == 0 ? members : QuorumConfiguration.Parse($"{members}\n{Groups}");
 
-    /// <summary>Draws: in most runs all are alike.</summary>
-    /// <param name="chance">Where from.</param>
-    /// <param name="voters">Servers that vote.</param>
-    /// <param name="servers">All servers.</param>
-    /// <param name="mayWeigh">Whether votes may weigh differently.</param>
+    /// <summary>Draws the kinds of members. In most runs, all members are the same.</summary>
     public static MemberKinds Draw(Chance chance, int voters, int servers, bool mayWeigh) => new()
     {
         Groups = chance.Happens(250) && mayWeigh ? DrawGroups(chance, voters) : "",
@@ -48,7 +44,7 @@ internal sealed record MemberKinds
     {
         int groups = chance.Of(1, 1, Math.Min(3, voters));
 
-        // Somebody must weigh something, or nobody could ever lead.
+        // At least one voter needs a positive weight, or no leader could be elected.
         int heavy = chance.Below(voters);
         List<string> lines = [];
         for (int group = 0; group < groups; group++)

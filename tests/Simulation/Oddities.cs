@@ -1,30 +1,29 @@
 namespace Coordination.Simulation;
 
-/// <summary>What only some runs have.</summary>
+/// <summary>Features that only some runs enable.</summary>
 internal sealed record Oddities
 {
-    /// <summary>Nothing of it.</summary>
     public static readonly Oddities None = new();
 
-    // Leaves alone the first ten runs, in which most planted defects are found.
+    // Chosen so that the first ten runs, which find most planted defects, have none of these features.
     private const ulong Purpose = 0xDF4F;
 
     /// <summary>Whether clients put quotas on subtrees, and servers enforce them.</summary>
     public bool HasQuotas { get; init; }
 
-    /// <summary>How many of a thousand clients that come back with a session name a wrong password.</summary>
+    /// <summary>How many of 1,000 reconnects use a wrong password.</summary>
     public int WrongPasswords { get; init; }
 
     /// <summary>How many of a thousand election messages arrive twice.</summary>
     public int DoubledVotes { get; init; }
 
-    /// <summary>Bytes that the paths of one session's ephemerals may take in the transaction that ends it.</summary>
+    /// <summary>The size limit for a session's ephemeral paths in its close transaction.</summary>
     public int MaxEphemeralBytes { get; init; } = 0xfffff;
 
     /// <summary>Whether a scenario changes trees without a transaction. Otherwise a wrong digest stops the run at once.</summary>
     public bool Diverges { get; init; }
 
-    /// <summary>Draws, from chance of its own: runs without any of it are what they would be if it did not exist.</summary>
+    /// <summary>Draws the features from a separate random source, so that they do not affect the other draws.</summary>
     public static Oddities Draw(ulong seed)
     {
         Chance chance = new(seed ^ Purpose);

@@ -2,12 +2,12 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation;
 
-/// <summary>Tells of a run that failed all that is needed to find out why.</summary>
+/// <summary>Prints what is needed to diagnose a failed run.</summary>
 internal static class Report
 {
     private const int ShownSteps = 200;
 
-    /// <summary>Writes the rule, the end of the steps, and how to see it again.</summary>
+    /// <summary>Writes the last steps, the violated invariant and the command that reproduces the run.</summary>
     public static void Failure(RunResult result, TextWriter output)
     {
         SimulatedWorld world = result.World;

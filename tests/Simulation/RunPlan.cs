@@ -4,43 +4,38 @@ using Coordination.Simulation.Episodes;
 
 namespace Coordination.Simulation;
 
-/// <summary>Everything about a run that is drawn from its seed before it begins: who takes part, what goes wrong and how often.</summary>
+/// <summary>The parameters that a run draws from its seed before it starts: servers, clients, workload and fault rates.</summary>
 internal sealed record RunPlan
 {
-    /// <summary>Ticks that each step on the way to a leader may take.</summary>
+    /// <summary>The ticks that each phase of connecting to a leader may take.</summary>
     public const int InitLimit = 10;
 
-    /// <summary>Where it all comes from.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Servers that vote.</summary>
     public required int Voters { get; init; }
 
-    /// <summary>Servers that only observe.</summary>
     public required int Observers { get; init; }
 
-    /// <summary>Servers that are no members at first.</summary>
+    /// <summary>The number of servers that are not initial members.</summary>
     public int Spares { get; init; }
 
-    /// <summary>Whether members change.</summary>
+    /// <summary>Whether clients reconfigure the ensemble.</summary>
     public bool Reconfigures { get; init; }
 
-    /// <summary>What tells members apart.</summary>
     public MemberKinds Kinds { get; init; } = MemberKinds.Alike;
 
-    /// <summary>Whether they learn from followers.</summary>
+    /// <summary>Whether observers replicate from followers.</summary>
     public bool ObserverMasters { get; init; }
 
-    /// <summary>Clients.</summary>
     public required int Clients { get; init; }
 
-    /// <summary>How long things go wrong, in virtual milliseconds.</summary>
+    /// <summary>How long faults are injected, in virtual milliseconds.</summary>
     public required int SafetyMilliseconds { get; init; }
 
-    /// <summary>The length of a tick.</summary>
+    /// <summary>The length of a tick, in milliseconds.</summary>
     public required int Tick { get; init; }
 
-    /// <summary>Ticks of silence after which a link is given up.</summary>
+    /// <summary>The ticks of silence after which a quorum connection is closed.</summary>
     public required int SyncLimit { get; init; }
 
     /// <summary>Whether the members that support heartbeats use them.</summary>
@@ -49,61 +44,58 @@ internal sealed record RunPlan
     /// <summary>The memory budget of each server; null for no limit.</summary>
     public MemoryBudget? Memory { get; init; }
 
-    /// <summary>Bytes of the history in memory.</summary>
+    /// <summary>The size of the in-memory history.</summary>
     public required int HistoryBytes { get; init; }
 
     /// <summary>Whether every learner gets a snapshot.</summary>
     public required bool ForceSnapshot { get; init; }
 
-    /// <summary>Where an orderly new epoch begins.</summary>
+    /// <summary>The zxid counter at which the leader starts a new epoch gracefully.</summary>
     public required uint CounterLimit { get; init; }
 
     /// <summary>Transactions between two snapshots.</summary>
     public required int SnapCount { get; init; }
 
-    /// <summary>Snapshots that are kept.</summary>
+    /// <summary>The number of snapshots to retain.</summary>
     public required int SnapRetain { get; init; }
 
-    /// <summary>How far log files are extended ahead.</summary>
+    /// <summary>The preallocation size of log files.</summary>
     public required int PreAllocKiB { get; init; }
 
-    /// <summary>When histories from files are dearer than snapshots.</summary>
+    /// <summary>The ratio of log size to snapshot size above which a learner gets a snapshot instead of the log.</summary>
     public required double SnapshotSizeFactor { get; init; }
 
-    /// <summary>Whether a server syncs in its turns while the disk is idle.</summary>
+    /// <summary>Whether the loop fsyncs inline while the disk is idle.</summary>
     public required bool SyncInPlace { get; init; }
 
     /// <summary>Typical latency of a link, in microseconds.</summary>
     public required int LinkLatency { get; init; }
 
-    /// <summary>Typical duration of a sync, in microseconds.</summary>
+    /// <summary>Typical duration of an fsync, in microseconds.</summary>
     public required int SyncLatency { get; init; }
 
-    /// <summary>Whether what is sent arrives in pieces cut anywhere.</summary>
+    /// <summary>Whether the network splits sent data at random offsets.</summary>
     public required bool CutsPieces { get; init; }
 
-    /// <summary>How much faster or slower clocks run, in thousandths, at most.</summary>
+    /// <summary>The maximum clock drift, in thousandths.</summary>
     public required int Drift { get; init; }
 
-    /// <summary>Pauses of a client between two requests on average, in virtual microseconds.</summary>
+    /// <summary>A client's mean pause between requests, in virtual microseconds.</summary>
     public required int ThinkTime { get; init; }
 
     /// <summary>Whether new sessions are local until they own a znode, and members without a leader serve reads.</summary>
     public required bool LocalSessions { get; init; }
 
-    /// <summary>Whether some access lists let nobody read.</summary>
+    /// <summary>Whether some ACLs deny reads.</summary>
     public bool HidesZnodes { get; init; }
 
-    /// <summary>What only some runs have.</summary>
     public Oddities Besides { get; init; } = Oddities.None;
 
-    /// <summary>What goes wrong: how often in a thousand decisions each.</summary>
     public required FaultRates Faults { get; init; }
 
-    /// <summary>What clients do: weights.</summary>
     public required WorkloadRates Workload { get; init; }
 
-    /// <summary>Microseconds between two decisions about faults, on average.</summary>
+    /// <summary>The mean time between rounds of faults, in microseconds.</summary>
     public required int FaultInterval { get; init; }
 
     /// <summary>The episodes that the run plays before its random faults.</summary>
@@ -115,10 +107,10 @@ internal sealed record RunPlan
     /// <summary>Set if a test scripts the run.</summary>
     public RunScript? Script { get; init; }
 
-    /// <summary>The only decisions that are carried out; null for all.</summary>
+    /// <summary>The only decisions to execute; null for all.</summary>
     public IReadOnlySet<Decision>? Kept { get; init; }
 
-    /// <summary>A plan in which nothing goes wrong by itself, small and fast: for scenarios, which say themselves what happens.</summary>
+    /// <summary>A small, fast plan without random faults, for scenarios.</summary>
     public static RunPlan Calm(ulong seed) => Draw(seed) with
     {
         Voters = 3,
@@ -196,7 +188,7 @@ internal sealed record RunPlan
         if (plan.Besides.HasQuotas)
             plan.Workload.Weights[(int)Deed.ChangeQuota] = 5;
 
-        // Drawn last, so that runs without it are what they were.
+        // Drawn last, so that these features do not change the earlier draws.
         if (chance.Happens(250))
             plan = plan with { Faults = plan.Faults with { FillDisk = chance.Between(1, 40), LackRoom = chance.Between(0, 5) } };
         plan = plan with { ObserverMasters = plan.Observers > 0 && chance.Happens(500) };
@@ -206,7 +198,7 @@ internal sealed record RunPlan
         }
         else
         {
-            // Whoever may change the members may read everything.
+            // These runs hide no znodes, because the super user who reconfigures can read everything.
             plan.Workload.Weights[(int)Deed.ChangeMembers] = chance.Of(1, 3, 10);
             plan.Workload.Weights[(int)Deed.ReadMembers] = 3;
             plan = plan with { Reconfigures = true, Spares = chance.Below(3) };
@@ -215,7 +207,7 @@ internal sealed record RunPlan
         int servers = plan.Voters + plan.Observers + plan.Spares;
         plan = plan with { Kinds = MemberKinds.Draw(chance, plan.Voters, servers, mayWeigh: !plan.Reconfigures) };
 
-        // A disk from earlier knows earlier members too, and who has left them is not asked whether he needs what is on it.
+        // Not with reconfiguration: an older disk has an older member list, and removed members may still need the lost data.
         if (chance.Happens(300) && !plan.Reconfigures)
             plan = plan with { Faults = plan.Faults with { LoseDisk = chance.Between(1, 30), SetBackDisk = chance.Between(0, 30) } };
         if (chance.Happens(250))
@@ -235,76 +227,76 @@ internal sealed record RunPlan
     }
 }
 
-/// <summary>How often each thing goes wrong, in a thousand decisions.</summary>
+/// <summary>The probability of each fault per round, in thousandths.</summary>
 internal sealed record FaultRates
 {
-    /// <summary>A server's process ends at once.</summary>
+    /// <summary>A server's process is killed.</summary>
     public int Kill { get; init; }
 
-    /// <summary>A server's machine loses its power.</summary>
+    /// <summary>A server's machine loses power.</summary>
     public int PowerLoss { get; init; }
 
-    /// <summary>A server writes a snapshot, due or not.</summary>
+    /// <summary>A server writes a snapshot, even if none is due.</summary>
     public int Snapshot { get; init; }
 
-    /// <summary>All servers lose their power.</summary>
+    /// <summary>All servers lose power.</summary>
     public int Blackout { get; init; }
 
-    /// <summary>A server that is down starts again.</summary>
+    /// <summary>A stopped server starts.</summary>
     public int Restart { get; init; }
 
-    /// <summary>The network is cut in some shape.</summary>
+    /// <summary>The network is partitioned in a random way.</summary>
     public int Cut { get; init; }
 
-    /// <summary>All cuts heal.</summary>
+    /// <summary>All partitions heal.</summary>
     public int Heal { get; init; }
 
     /// <summary>A connection between servers breaks.</summary>
     public int Break { get; init; }
 
-    /// <summary>A server stands still.</summary>
+    /// <summary>A server pauses.</summary>
     public int Pause { get; init; }
 
-    /// <summary>A sync will fail.</summary>
+    /// <summary>A server's next fsync fails.</summary>
     public int FailSync { get; init; }
 
-    /// <summary>A disk is slow for once.</summary>
+    /// <summary>A disk stalls once.</summary>
     public int SlowDisk { get; init; }
 
-    /// <summary>A leader hands over.</summary>
+    /// <summary>A leader transfers leadership.</summary>
     public int HandOver { get; init; }
 
     /// <summary>A server's wall clock jumps.</summary>
     public int WallJump { get; init; }
 
-    /// <summary>A connection of a client breaks.</summary>
+    /// <summary>A client's connection breaks.</summary>
     public int BreakClient { get; init; }
 
-    /// <summary>A server's disk reaches its reserve, or has room again.</summary>
+    /// <summary>A server's free space drops to the reserve, or recovers.</summary>
     public int FillDisk { get; init; }
 
-    /// <summary>A write finds no room on the disk.</summary>
+    /// <summary>A write fails because the disk is full.</summary>
     public int LackRoom { get; init; }
 
-    /// <summary>A server comes back with an empty disk, if the others can do without what was on it.</summary>
+    /// <summary>A server restarts with an empty disk, if the others do not need its data.</summary>
     public int LoseDisk { get; init; }
 
-    /// <summary>The same with an older copy of its disk.</summary>
+    /// <summary>A server restarts with an older copy of its disk, if the others do not need its data.</summary>
     public int SetBackDisk { get; init; }
 
     /// <summary>A firewall blocks a server's quorum port or its election port until the network heals.</summary>
     public int BlockPort { get; init; }
 
-    /// <summary>A server comes back with a flipped bit in a snapshot or log, if the undamaged voters are a quorum.</summary>
+    /// <summary>A server restarts with a flipped bit in a snapshot or log, if the undamaged voters are a quorum.</summary>
     public int DamageFile { get; init; }
 
-    /// <summary>A server comes back with the disk of another ensemble, if the others can do without its own.</summary>
+    /// <summary>A server restarts with the disk of another ensemble, if the others do not need its data.</summary>
     public int ForeignDisk { get; init; }
 
-    /// <summary>Draws which of them there are, and how often.</summary>
+    /// <summary>Draws which faults a run has, and their rates.</summary>
     public static FaultRates Draw(Chance chance)
     {
-        // Many runs have one or two kinds only.
+        // Many runs have only one or two kinds of faults.
         int presence = chance.Of(150, 300, 500);
         int Rate(int most) => chance.Happens(presence) ? chance.Between(1, most) : 0;
         return new FaultRates

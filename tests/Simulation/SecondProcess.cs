@@ -3,19 +3,17 @@ using System.Globalization;
 
 namespace Coordination.Simulation;
 
-/// <summary>
-/// Another process of this program: there the hashes of texts are others, and so is all that should not matter. A seed must come to the same.
-/// </summary>
+/// <summary>Checks determinism by rerunning seeds in a second process, where string hash codes and other incidental state differ.</summary>
 internal static class SecondProcess
 {
-    /// <summary>What tells the program that it is the other one; the seeds stand behind it.</summary>
+    /// <summary>The option that selects this mode. The list of seeds follows it.</summary>
     public const string Option = "--again";
 
-    // The arguments of a program have room for them. There are more only if next to everything fails.
+    // Keeps the command line short enough. There are more seeds only if almost every run fails.
     private const int MostSeeds = 2000;
 
-    /// <summary>Makes the runs again that were kept of many.</summary>
-    /// <returns>What came to something else there, as it was here.</returns>
+    /// <summary>Reruns the sampled and the failed seeds in a second process.</summary>
+    /// <returns>This process's outcomes for the seeds whose outcomes differ.</returns>
     public static string[] FindDifferences(Tally tally)
     {
         KeyValuePair<ulong, string>[] kept = [.. tally.Kept.Take(MostSeeds)];
@@ -30,7 +28,7 @@ internal static class SecondProcess
         return [.. kept.Select(static run => run.Value).Where(run => !there.Contains(run))];
     }
 
-    /// <summary>This is the other one.</summary>
+    /// <summary>The entry point of the second process.</summary>
     public static int Run(string seeds)
     {
         ulong[] all = Array.ConvertAll(seeds.Split(','), static seed => ulong.Parse(seed, CultureInfo.InvariantCulture));

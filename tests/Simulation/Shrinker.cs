@@ -3,11 +3,9 @@ using System.Diagnostics;
 namespace Coordination.Simulation;
 
 /// <summary>
-/// Makes a run that fails smaller: leaves out kinds of faults, clients and kinds of requests, then single decisions in ever smaller groups, and
-/// keeps whatever still breaks the same rule.
+/// Minimizes a failing run. It removes kinds of faults, clients and kinds of requests, then ever smaller groups of decisions, as long as
+/// the run violates the same invariant.
 /// </summary>
-/// <param name="plan">The plan of the run.</param>
-/// <param name="limit">How long to go on trying.</param>
 internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
 {
     private readonly long _start = Stopwatch.GetTimestamp();
@@ -15,13 +13,12 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
     private List<Decision> _kept = [];
     private string _rule = "";
 
-    /// <summary>How many runs it took.</summary>
     public int Runs { get; private set; }
 
     private bool IsLate => Stopwatch.GetElapsedTime(_start) > limit;
 
-    /// <summary>Finds the smallest run that it can.</summary>
-    /// <returns>That run, with all it still decides; or the run as it was, if that does not fail.</returns>
+    /// <summary>Finds the smallest failing run within the time limit.</summary>
+    /// <returns>The smallest failing run, or the original run if it does not fail.</returns>
     public RunResult Shrink()
     {
         RunResult smallest = Run(_plan, null);
@@ -31,7 +28,7 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
         _rule = failure.Rule;
         _kept = smallest.World.Decisions.Made;
 
-        // Nothing behind the failure is of interest.
+        // Skip everything after the failure.
         int end = (int)(smallest.World.Now / 1000) + 1;
         if (end < _plan.SafetyMilliseconds)
             _plan = _plan with { SafetyMilliseconds = end };
@@ -71,7 +68,7 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
         if (result.Failure?.Rule != _rule)
             return false;
 
-        // Some of them may not have come up any more.
+        // The smaller run may not have reached all the remaining decisions.
         _kept = result.World.Decisions.Made;
         return true;
     }

@@ -4,43 +4,35 @@ using Coordination.Simulation.Scenarios;
 
 namespace Coordination.Simulation;
 
-/// <summary>What came of a run.</summary>
-/// <param name="Seed">Where it came from.</param>
-/// <param name="World">How it ended.</param>
-/// <param name="Failure">What was violated; null if nothing was.</param>
+/// <summary>The seed, final state and violation (null if none) of a run.</summary>
 internal sealed record RunResult(ulong Seed, SimulatedWorld World, ViolationException? Failure)
 {
-    /// <summary>What it came to, for comparison with the same run elsewhere: all that has happened is in it.</summary>
+    /// <summary>A summary with the hash of all events, for comparing the run with a rerun.</summary>
     public string Outcome => $"seed {Seed}: hash {World.Hash:x16}, {World.Steps} steps";
 }
 
-/// <summary>
-/// One run: things go wrong, by chance or as a scenario wants it; then they heal, and there must be progress; then everything is compared.
-/// </summary>
-/// <param name="plan">Who takes part, and what may go wrong by chance.</param>
-/// <param name="scenario">What happens, if not chance decides.</param>
+/// <summary>One run: injects random faults or plays a scenario, heals, requires progress, and compares the trees with the model.</summary>
 internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
 {
     private const int Comparisons = 8;
 
     /// <summary>
-    /// After so many steps things heal, though their time is not over. Steps grow dearer with the tree, and the few runs with many busy clients would
-    /// take most of a hunt's time, which other plans make better use of.
+    /// The run heals early after this many steps. Steps get slower as the tree grows, so the few runs with many busy clients would
+    /// otherwise use most of the time.
     /// </summary>
     private const long MostSteps = 30_000;
 
     private readonly SimulatedWorld _world = new(plan);
 
-    /// <summary>A run of which everything comes from its seed.</summary>
+    /// <summary>Creates a run whose plan is drawn from the seed.</summary>
     public SimulationRun(ulong seed)
         : this(RunPlan.Draw(seed))
     {
     }
 
-    /// <summary>Where every step is printed, if anywhere.</summary>
+    /// <summary>An optional writer that receives every step.</summary>
     public TextWriter? Everything { get; init; }
 
-    /// <summary>Runs.</summary>
     public RunResult Run()
     {
         _world.Trace.Everything = Everything;
@@ -61,7 +53,7 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
         }
         catch (Exception stopped)
         {
-            // Inside a step the world says so itself; scenarios start servers outside of them.
+            // Step wraps its own exceptions, but scenarios start servers outside a step.
             return new RunResult(plan.Seed, _world, new ViolationException("stopped", $"{stopped.GetType().Name}: {stopped.Message}", stopped));
         }
     }
@@ -100,9 +92,7 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
         }
     }
 
-    /// <summary>
-    /// What is wrong with a tree may be gone at the end. Between two steps whoever has all that is committed can be held against the model.
-    /// </summary>
+    /// <summary>Compares the up-to-date trees with the model during the run, because a wrong tree may be replaced before the end.</summary>
     private void CompareTrees()
     {
         foreach (SimulatedServer server in _world.Servers)

@@ -4,10 +4,10 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation;
 
-/// <summary>What many runs came to.</summary>
+/// <summary>The totals of a batch of runs.</summary>
 internal sealed class Tally
 {
-    // One run of so many is kept for comparison.
+    // One in this many runs is kept for the determinism check.
     private const int Sampled = 50;
 
     private readonly Lock _gate = new();
@@ -15,31 +15,27 @@ internal sealed class Tally
     private readonly List<(double Ticks, ulong Seed)> _outages = [];
     private (int Count, ulong Seed) _searches;
 
-    /// <summary>Runs.</summary>
     public long Runs { get; private set; }
 
-    /// <summary>Steps of all of them.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>Virtual microseconds of all of them.</summary>
+    /// <summary>The total virtual time, in microseconds.</summary>
     public long Time { get; private set; }
 
-    /// <summary>That in hours.</summary>
     public double Hours => Time / 3.6e9;
 
-    /// <summary>Entries committed.</summary>
     public long Commits { get; private set; }
 
-    /// <summary>Leaders established.</summary>
     public long Leaders { get; private set; }
 
-    /// <summary>Real time that it took.</summary>
+    /// <summary>The real time that the runs took.</summary>
     public TimeSpan Elapsed { get; private set; }
 
-    /// <summary>Marks.</summary>
     public Probes Probes { get; } = new();
 
-    /// <summary>How the service came back when nothing went wrong any more: in ticks, since most of it are waits that are counted in them.</summary>
+    /// <summary>
+    /// Summarizes the recovery times after healing. They are in ticks, because they consist mostly of tick-based timeouts.
+    /// </summary>
     public string Recovery
     {
         get
@@ -56,16 +52,13 @@ internal sealed class Tally
         }
     }
 
-    /// <summary>Runs that violated something: seed and what.</summary>
+    /// <summary>The violation of each failed seed.</summary>
     public SortedDictionary<ulong, string> Failures { get; } = [];
 
-    /// <summary>What a sample of the runs came to, and each that violated something: another process must come to the same.</summary>
+    /// <summary>The outcomes of the sampled and the failed runs, which a second process must reproduce.</summary>
     public SortedDictionary<ulong, string> Kept { get; } = [];
 
-    /// <summary>Runs seeds on all cores.</summary>
-    /// <param name="first">The first seed.</param>
-    /// <param name="last">The last one.</param>
-    /// <param name="limit">When to begin no more of them; null for never.</param>
+    /// <summary>Runs an inclusive range of seeds on all cores. No run starts after the optional time limit.</summary>
     public static Tally Run(ulong first, ulong last, TimeSpan? limit)
     {
         Tally tally = new();
@@ -90,11 +83,10 @@ internal sealed class Tally
         }
     }
 
-    /// <summary>The marks that fewer runs than these have hit, of those that can be expected of as many runs as there were.</summary>
+    /// <summary>The probes that too few runs have hit, among those expected for this number of runs.</summary>
     public IEnumerable<string> MarkedByFewerThan(int runs) =>
         (Runs < 1000 ? Marks.Common : Marks.Common.Concat(Marks.Seldom)).Where(name => Probes.RunsWith(name) < runs);
 
-    /// <summary>Writes it all.</summary>
     public void Print(TextWriter output)
     {
         foreach ((string name, long count) in Probes.Hits.OrderBy(static hit => hit.Key, StringComparer.Ordinal))

@@ -2,25 +2,25 @@ using Coordination.Simulation.Clients;
 
 namespace Coordination.Simulation;
 
-/// <summary>How often clients do what: weights.</summary>
+/// <summary>The clients' workload.</summary>
 internal sealed record WorkloadRates
 {
     /// <summary>Weights in the order of <see cref="Deed"/>.</summary>
     public required int[] Weights { get; init; }
 
-    /// <summary>How many paths there are at a level.</summary>
+    /// <summary>The number of distinct znode names at each level.</summary>
     public required int Names { get; init; }
 
-    /// <summary>Requests that a client may have on its way.</summary>
+    /// <summary>The maximum number of requests in flight per client.</summary>
     public required int Depth { get; init; }
 
-    /// <summary>How many of a thousand values are large enough for several sectors of a disk.</summary>
+    /// <summary>How many of 1,000 values may span several disk sectors.</summary>
     public required int LargeValues { get; init; }
 
-    /// <summary>How many of a thousand clients change nothing, so that they never wait for a quorum but for its word.</summary>
+    /// <summary>How many of 1,000 clients never write. They wait for a quorum only to open a session or to sync.</summary>
     public required int Readers { get; init; }
 
-    /// <summary>Weights of these only, each alike.</summary>
+    /// <summary>Equal weights for the given operations, and zero for all others.</summary>
     public static int[] Only(params ReadOnlySpan<Deed> deeds)
     {
         int[] weights = new int[Deeds.Count];
@@ -29,12 +29,11 @@ internal sealed record WorkloadRates
         return weights;
     }
 
-    /// <summary>Draws.</summary>
     public static WorkloadRates Draw(Chance chance)
     {
         int[] weights = new int[Deeds.Count];
 
-        // What stands behind that is drawn elsewhere.
+        // The weights of the operations after Move are drawn elsewhere.
         for (int i = 0; i <= (int)Deed.Move; i++)
             weights[i] = chance.Happens(700) ? chance.Between(1, 20) : 0;
         weights[(int)Deed.Create] = chance.Between(5, 30);

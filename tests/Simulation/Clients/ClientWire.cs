@@ -4,48 +4,46 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Clients;
 
-/// <summary>A connection of a client to a server.</summary>
+/// <summary>A connection between a client and a server.</summary>
 internal sealed class ClientWire(SimulatedClient client, SimulatedServer server, ClientLink link)
 {
-    /// <summary>The client.</summary>
     public SimulatedClient Client { get; } = client;
 
-    /// <summary>The server.</summary>
     public SimulatedServer Server { get; } = server;
 
-    /// <summary>What the server sees.</summary>
+    /// <summary>The replica's view of the connection.</summary>
     public ClientLink Link { get; } = link;
 
-    /// <summary>Frames on their way to the server; null is the end.</summary>
+    /// <summary>Frames in flight to the server; null marks the end of the stream.</summary>
     public Queue<byte[]?> ToServer { get; } = new();
 
-    /// <summary>Bytes on their way to the client; null is the end.</summary>
+    /// <summary>Bytes in flight to the client; null marks the end of the stream.</summary>
     public Queue<byte[]?> ToClient { get; } = new();
 
-    /// <summary>What was sent while nothing got through. It may arrive late.</summary>
+    /// <summary>Frames sent while the connection was half-open. They may arrive late.</summary>
     public Queue<byte[]?> Late { get; } = new();
 
-    /// <summary>Frames that have arrived and that the server does not take yet; null is the end.</summary>
+    /// <summary>Frames that have arrived but that the server has not read; null marks the end of the stream.</summary>
     public Queue<byte[]?> Pipe { get; } = new();
 
-    /// <summary>When the last thing arrives at the server.</summary>
+    /// <summary>The arrival time of the last frame in flight to the server.</summary>
     public long LastAtServer { get; set; }
 
-    /// <summary>When the last thing arrives at the client.</summary>
+    /// <summary>The arrival time of the last bytes in flight to the client.</summary>
     public long LastAtClient { get; set; }
 
-    /// <summary>Whether nothing gets through, though nobody knows.</summary>
+    /// <summary>Whether the connection is half-open: it drops all traffic, and neither end is notified.</summary>
     public bool IsDead { get; set; }
 
-    /// <summary>Whether something waits at the server until the client reads.</summary>
+    /// <summary>Whether the server holds output until the client reads again.</summary>
     public bool IsStuck { get; set; }
 
-    /// <summary>Whether the server has no part in it any more.</summary>
+    /// <summary>Whether the server's end is closed.</summary>
     public bool IsOverAtServer { get; set; }
 
-    /// <summary>Whether the client has no part in it any more.</summary>
+    /// <summary>Whether the client's end is closed.</summary>
     public bool IsOverAtClient { get; set; }
 
-    /// <summary>What has arrived at the client and is no whole frame yet.</summary>
+    /// <summary>Bytes at the client that do not form a complete frame yet.</summary>
     public FrameBuffer Received { get; } = new(256);
 }

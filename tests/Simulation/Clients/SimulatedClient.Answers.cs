@@ -3,7 +3,7 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <content>What it is told, held against the model.</content>
+/// <content>Checks responses against the model.</content>
 internal sealed partial class SimulatedClient
 {
     private void Receive(ReadOnlySpan<byte> frame)
@@ -25,7 +25,7 @@ internal sealed partial class SimulatedClient
         _world.Trace.Add(_world.Now, Self, "is answered", header.Xid, header.Zxid);
         if (header.Xid == WellKnownXid.Auth)
         {
-            // As at Apache, no transaction goes with it.
+            // As in Apache ZooKeeper, an auth response carries no zxid.
             if (header.Error != ErrorCode.Ok)
                 throw new ViolationException("N3", $"client {Number} is no operator: {header.Error}");
             return;
@@ -60,7 +60,7 @@ internal sealed partial class SimulatedClient
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
             throw new ViolationException("N3", $"client {Number} is answered number {header.Xid} where {request} comes next");
 
-        // A refusal for want of room is no progress: when disks have it again, writes must be taken. A full tree can stay full.
+        // A disk-full rejection is not progress, because writes must succeed once space is free. A full tree may stay full.
         if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _world.Plan.Memory is not null))
             Progress++;
         if (header.Zxid < request.MustSee || header.Zxid < _mustSee)
@@ -89,7 +89,7 @@ internal sealed partial class SimulatedClient
                 return;
             }
 
-            // The session is ending: what it still asks for is refused without a transaction. A local one is nobody else's business.
+            // A closing session's requests are rejected without a transaction. Closing a local session needs no transaction either.
             if (header.Error is ErrorCode.SessionExpired || (request.Code == OpCode.CloseSession && _world.Model.Session(request.Session) is null))
                 return;
             throw new ViolationException("D1", $"{request} is answered {header.Error} at {new Zxid(header.Zxid)}, and no transaction was committed");
@@ -203,7 +203,7 @@ internal sealed partial class SimulatedClient
                     throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)}: {string.Join(' ', children)} for {string.Join(' ', node.Children)}");
                 break;
             case OpCode.GetAcl:
-                // Whoever may change a list may see it.
+                // The admin permission also allows reading the ACL.
                 IReadOnlyList<Acl> expected = ModelNode.AccessListOf(node.IsHidden);
                 if (!reader.ReadAcls()!.SequenceEqual(expected))
                     throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} is shown another access list than that of the history");
@@ -214,7 +214,7 @@ internal sealed partial class SimulatedClient
         Same(request, ZnodeStat.Read(ref reader), node.WireStat);
     }
 
-    /// <summary>Several reads of one state, each with an outcome of its own.</summary>
+    /// <summary>Checks a multi-read: all reads see the same state, and each has its own result.</summary>
     private void CheckReads(Request request, in ReplyHeader header, ref JuteReader reader)
     {
         Same(request, header.Error, ErrorCode.Ok);

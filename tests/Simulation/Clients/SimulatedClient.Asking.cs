@@ -3,7 +3,7 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <content>What it asks for.</content>
+/// <content>Generates requests.</content>
 internal sealed partial class SimulatedClient
 {
     private readonly List<string> _made = [];
@@ -25,7 +25,7 @@ internal sealed partial class SimulatedClient
 
         AskForWanted();
 
-        // Now and then many at once.
+        // Pipeline a random number of requests.
         int count = _world.Plan.Workload.Depth > 1 ? 1 + _chance.Below(_world.Plan.Workload.Depth) : 1;
         for (; count > 0 && _wire is not null && _isConnected && _sent.Count < _world.Plan.Workload.Depth; count--)
             Decide(Draw());
@@ -33,7 +33,7 @@ internal sealed partial class SimulatedClient
 
     private void Decide(Deed deed)
     {
-        // What one request draws does not change the next.
+        // Fork the random source, so that the draws for one request do not affect the next.
         Chance all = _chance;
         _chance = all.Fork();
         if (_world.Decisions.Allow(new Decision(Number, ++_decisions, Deeds.Names[(int)deed])))

@@ -4,23 +4,23 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <content>How it comes by a session, and what it is told by a server that has no leader.</content>
+/// <content>The session handshake, and requests to a read-only server.</content>
 internal sealed partial class SimulatedClient
 {
     private bool _isReady;
     private bool _hasAskedToClose;
     private bool _isReadOnly;
 
-    // Whether somebody else has come with its session, who does not know the password.
+    // Whether this connection imitates another client that presents the session id with a wrong password.
     private bool _isStranger;
 
-    // Where it came with its session last, and was not answered.
+    // The last connection on which a reconnect handshake got no response.
     private ClientWire? _unanswered;
 
-    // Whether its session may have been asked for elsewhere since, or may still be: a question that was not answered can arrive late.
+    // Whether the session may have moved to another server, or still may: an unanswered handshake can arrive late.
     private bool _mayBeElsewhere;
 
-    /// <summary>The server that its session was local to when it was last heard of so; null if it never was.</summary>
+    /// <summary>The replica that last held this session as a local session; null if the session was never local.</summary>
     private object? _localTo;
 
     private void ReceiveHandshake(ReadOnlySpan<byte> frame)
@@ -71,8 +71,9 @@ internal sealed partial class SimulatedClient
     }
 
     /// <summary>
-    /// Its server cuts it off, because its session has gone on elsewhere. If it has only come to that server again, that is for nothing, and may be
-    /// so each time. Observers ask the leader by more than one way, and local sessions and Apache's leaders have rules of their own.
+    /// Checks a disconnect for a moved session. If the client has only reconnected to the same server, the disconnect is wrong and could
+    /// repeat forever. The check does not apply to observer masters, which give several routes to the leader, or to local sessions and
+    /// Apache leaders, which have their own rules.
     /// </summary>
     public void TakenForGone(ClientWire wire)
     {
@@ -93,7 +94,9 @@ internal sealed partial class SimulatedClient
         return wrong;
     }
 
-    /// <summary>Whoever does not know the password has no part in the session, and does it no harm: its client comes back to it.</summary>
+    /// <summary>
+    /// Checks that a handshake with a wrong password is rejected. The session stays valid, and its client reconnects later.
+    /// </summary>
     private void TurnAwayStranger(in ConnectResponse response)
     {
         if (response.SessionId != 0)
@@ -103,13 +106,13 @@ internal sealed partial class SimulatedClient
     }
 
     /// <summary>
-    /// A local session ends for a client that comes to another server with it, or to its own after a start. It may have become everybody's just
-    /// then: who has had no answer from behind that has nothing of it, and another server need not know.
+    /// Whether the client has lost a local session by connecting to another server or to its restarted server. The session may have just
+    /// been upgraded, but another server need not know that unless the client has seen the upgrade's zxid.
     /// </summary>
     private bool HasLeftItsServer(ModelSession known) =>
         _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_world.Server(_server).Replica, home);
 
-    /// <summary>Asks a server that has no leader: it answers reads, and refuses everything else.</summary>
+    /// <summary>Sends a request to a read-only server, which serves reads and rejects writes.</summary>
     private void AskWithoutLeader()
     {
         if (_sent.Count > 0 || _isStopping)
@@ -121,8 +124,8 @@ internal sealed partial class SimulatedClient
     }
 
     /// <summary>
-    /// What it is shown may end with entries that are not committed, right behind a start: then nothing can be said of it. What it has seen there
-    /// counts nowhere else.
+    /// Checks a read-only server's response. After a restart, its tree may contain uncommitted entries, so reads cannot be checked then.
+    /// The client does not remember the zxids that it sees here.
     /// </summary>
     private void ReceiveWithoutLeader(in ReplyHeader header, ref JuteReader reader)
     {

@@ -4,15 +4,15 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <content>How it changes the members of the ensemble, and what it is shown of them.</content>
+/// <content>Sends reconfigurations and checks the member lists that servers return.</content>
 internal sealed partial class SimulatedClient
 {
     private const string MembersPath = "/zookeeper/config";
 
-    /// <summary>Whoever proves to be this may change the members.</summary>
+    /// <summary>The credentials that permit reconfiguration.</summary>
     public static ReadOnlySpan<byte> Operator => "operator:secret"u8;
 
-    /// <summary>A change of members that it asks for again and again.</summary>
+    /// <summary>A reconfiguration that the client requests repeatedly.</summary>
     public MemberChange? Wanted { get; set; }
 
     private MemberHistory Members => _world.Rules.Members;
@@ -25,7 +25,7 @@ internal sealed partial class SimulatedClient
 
     private void ChangeMembers()
     {
-        // Whoever is to be there at the end must know who that is.
+        // The final checks need a stable membership.
         if (_world.Faults.IsOver || !_world.Plan.Reconfigures)
             return;
 
@@ -48,14 +48,14 @@ internal sealed partial class SimulatedClient
         switch (_chance.Below(10))
         {
             case 0:
-                // All of them anew, in any roles.
+                // Replace the whole member list, with random roles.
                 QuorumRole AnyRole() => isFew || _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
                 var chosen = _world.Servers.Where(_ => isFew || _chance.Happens(700)).Select(server => (server.Sid, AnyRole()));
                 return new MemberChange([.. chosen], [], ReplacesAll: true, -1);
             case < 5 when !isFew && present.RoleOf(sid) is not null:
                 return new MemberChange([], [sid], ReplacesAll: false, -1);
             case 5 when !isFew:
-                // One for another.
+                // Swap one member for another.
                 return new MemberChange([(1 + _chance.Below(_world.Servers.Length), role)], [sid], ReplacesAll: false, -1);
             default:
                 return new MemberChange([(sid, isFew ? QuorumRole.Participant : role)], [], ReplacesAll: false, -1);
@@ -71,14 +71,14 @@ internal sealed partial class SimulatedClient
             : new ReconfigRequest(joining, string.Join(',', change.Leaving), null, change.Expected);
     }
 
-    /// <summary>What is shown of the members must be those as of that moment.</summary>
+    /// <summary>Checks that the returned member list is the one in effect at the response's zxid.</summary>
     private void CheckMembers(Request request, long zxid, ref JuteReader reader)
     {
         string text = Encoding.UTF8.GetString(reader.ReadBuffer() ?? []);
         MemberList expected = Members.At(zxid);
         MemberList shown = MemberList.Of(QuorumConfiguration.Parse(text));
 
-        // The first leader gives the first members a version, without a transaction.
+        // The first leader assigns a version to the initial member list without a transaction.
         bool isSame = shown.HasSameMembers(expected) && (shown.Since == expected.Since || (expected.Since == Zxid.Zero && shown.Since.Counter == 0));
         if (!isSame)
             throw new ViolationException("D2", $"{request} at {new Zxid(zxid)} is shown {shown}, and the members are {expected}");

@@ -3,10 +3,8 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <content>
-/// Quotas on the subtrees right below the root. Limits and usage come and go together: usage that has stood without limits is counted anew by whoever
-/// starts from a snapshot, and by nobody else.
-/// </content>
+/// <content>Sets quotas on top-level subtrees. The limits and usage znodes are created and deleted together, because usage without limits
+/// is recounted only by servers that start from a snapshot.</content>
 internal sealed partial class SimulatedClient
 {
     private void ChangeQuota()

@@ -3,42 +3,38 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <summary>How a watch was left.</summary>
 internal enum WatchKind
 {
-    /// <summary>On a znode that was there.</summary>
+    /// <summary>A one-time watch on an existing znode.</summary>
     Data,
 
-    /// <summary>On one that was not.</summary>
+    /// <summary>A one-time watch on a missing znode.</summary>
     Absence,
 
-    /// <summary>On children.</summary>
+    /// <summary>A one-time watch on children.</summary>
     Children,
 
-    /// <summary>On a znode, until removed.</summary>
+    /// <summary>A persistent watch on a znode.</summary>
     Persistent,
 
-    /// <summary>On a znode and everything below it, until removed.</summary>
+    /// <summary>A persistent watch on a subtree.</summary>
     Recursive,
 }
 
-/// <summary>A watch that a client knows to stand.</summary>
-/// <param name="path">Where.</param>
-/// <param name="kind">How.</param>
-/// <param name="since">The transaction after which it watches.</param>
+/// <summary>A watch that the server has confirmed.</summary>
 internal sealed class ClientWatch(string path, WatchKind kind, long since)
 {
     public string Path { get; } = path;
 
     public WatchKind Kind { get; } = kind;
 
-    /// <summary>Everything up to here has been told.</summary>
+    /// <summary>The zxid up to which all events have been delivered.</summary>
     public long Since { get; set; } = since;
 
-    /// <summary>Whether it goes with the first event.</summary>
+    /// <summary>Whether the first event removes the watch.</summary>
     public bool IsOnce => Kind < WatchKind.Persistent;
 
-    /// <summary>What it tells of, at its own path.</summary>
+    /// <summary>The changes to its own path that trigger the watch.</summary>
     public NodeChange Mask => Kind switch
     {
         WatchKind.Children => NodeChange.ChildrenChanged | NodeChange.Deleted,
@@ -46,12 +42,11 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
         _ => NodeChange.Created | NodeChange.Deleted | NodeChange.DataChanged,
     };
 
-    /// <summary>Whether it tells of a path.</summary>
     public bool Covers(string other) => other == Path
         || (Kind == WatchKind.Recursive && other.Length > Path.Length && other[Path.Length] == '/' && other.StartsWith(Path, StringComparison.Ordinal));
 }
 
-/// <content>Watches: each tells once, or of every change, before any answer that shows it, over all connections.</content>
+/// <content>Checks watches. Across reconnects, a watch fires once or for every change, before any response that shows the change.</content>
 internal sealed partial class SimulatedClient
 {
     private const int MaxWatches = 8;
@@ -65,7 +60,7 @@ internal sealed partial class SimulatedClient
         if (!exists && request.Code != OpCode.Exists)
             return;
 
-        // What used an earlier watch up in silence came before this one, which is new then.
+        // A hidden change may have consumed an earlier watch, in which case this one is new.
         SpendInSilence(zxid);
         WatchKind kind = request.Code == OpCode.GetChildren2 ? WatchKind.Children : exists ? WatchKind.Data : WatchKind.Absence;
         bool isSame(ClientWatch watch) => watch.Path == request.Path && watch.IsOnce && (watch.Kind == WatchKind.Children) == (kind == WatchKind.Children);
@@ -82,13 +77,13 @@ internal sealed partial class SimulatedClient
 
     private void RemoveWatches()
     {
-        // Mostly of a znode that it watches.
+        // Usually pick a watched path.
         string path = _watches.Count > 0 && _chance.Happens(800) ? _watches[_chance.Below(_watches.Count)].Path : Path();
         WatcherType type = _chance.Of(WatcherType.Children, WatcherType.Data, WatcherType.Any, WatcherType.Persistent, WatcherType.PersistentRecursive);
         Send(NewRequest(OpCode.RemoveWatches, path, version: (int)type));
     }
 
-    /// <summary>What they had to tell of before was told; from now on they tell of nothing.</summary>
+    /// <summary>Checks that the removed watches have delivered all earlier events. They must not fire again.</summary>
     private void WatchesAreRemoved(Request request, in ReplyHeader header)
     {
         CheckWatches(header.Zxid);
@@ -161,7 +156,7 @@ internal sealed partial class SimulatedClient
         return wanted;
     }
 
-    /// <summary>An event of something that happened while there was no connection: no watch of it may stand any more.</summary>
+    /// <summary>Handles an event that was missed while disconnected. It consumes the matching one-time watch.</summary>
     private void ReceiveMissed(string path, NodeChange change)
     {
         if (_isReady)
@@ -220,7 +215,7 @@ internal sealed partial class SimulatedClient
         _world.Probes.Hit("watches-set-again");
     }
 
-    /// <summary>What a watch has to tell of at once when it is left again.</summary>
+    /// <summary>The event that a watch must deliver immediately when it is restored after a reconnect.</summary>
     private NodeChange Due(ClientWatch watch, long zxid)
     {
         ModelNode node = _world.Model.Tree.History(watch.Path).At(zxid);
@@ -233,7 +228,7 @@ internal sealed partial class SimulatedClient
         };
     }
 
-    /// <summary>An answer shows the tree as of a transaction: whatever the watches had to tell of up to then was told before.</summary>
+    /// <summary>Checks that all events up to a response's zxid were delivered before that response.</summary>
     private void CheckWatches(long zxid)
     {
         if (!_isReady)
@@ -257,7 +252,7 @@ internal sealed partial class SimulatedClient
         _told.RemoveWhere(told => told.Zxid <= zxid);
     }
 
-    /// <summary>A watch is used up by what its client may not see, and the client is not told.</summary>
+    /// <summary>Removes the one-time watches that fired without an event because the client may not read the znode.</summary>
     private void SpendInSilence(long upTo)
     {
         if (!_world.Plan.HidesZnodes)

@@ -4,8 +4,8 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Clients;
 
 /// <summary>
-/// A client with one session after another: connects to any server, asks for all kinds of things, comes back with its session when a connection
-/// is lost, and holds every answer against the model.
+/// A client that opens one session after another. It connects to any server, sends random requests, reconnects after a connection loss, and
+/// checks every response against the model.
 /// </summary>
 internal sealed partial class SimulatedClient
 {
@@ -34,39 +34,35 @@ internal sealed partial class SimulatedClient
             Weights = WorkloadRates.Only(Deed.Exists, Deed.GetData, Deed.GetChildren, Deed.Sync, Deed.WatchPersistently);
     }
 
-    /// <summary>Its number.</summary>
     public int Number { get; }
 
-    /// <summary>What it does, as weights, if not what the plan says.</summary>
+    /// <summary>Operation weights that override the plan's.</summary>
     public int[]? Weights { get; set; }
 
-    /// <summary>The only server that it goes to; 0 for any.</summary>
+    /// <summary>The only server that the client connects to; 0 for any.</summary>
     public long Home { get; set; }
 
-    /// <summary>Its session; 0 for none.</summary>
+    /// <summary>The session id; 0 for none.</summary>
     public long Session { get; private set; }
 
-    /// <summary>Answers it has had since <see cref="ExpectProgress"/>.</summary>
+    /// <summary>The number of responses since <see cref="ExpectProgress"/>.</summary>
     public int Progress { get; private set; }
 
-    /// <summary>Until then it reads nothing.</summary>
+    /// <summary>The time until which the client does not read from its connection.</summary>
     public long ReadsFrom { get; set; }
 
     /// <summary>Whether its process is suspended: it sends no requests and no pings, and does not time out.</summary>
     public bool IsSuspended { get; set; }
 
-    /// <summary>Whether nothing it asked for is unanswered.</summary>
+    /// <summary>Whether no request is in flight.</summary>
     public bool IsQuiet => _sent.Count == 0;
 
     private long Self => 100 + Number;
 
-    /// <summary>Begins to act.</summary>
     public void Start() => ActLater(_chance.Exponential(_world.Plan.ThinkTime) + 1);
 
-    /// <summary>From now on answers count.</summary>
     public void ExpectProgress() => Progress = 0;
 
-    /// <summary>Asks for nothing more.</summary>
     public void Stop() => _isStopping = true;
 
     /// <summary>Whether it has a session on a server and may send requests.</summary>
@@ -83,7 +79,7 @@ internal sealed partial class SimulatedClient
             Disconnect(tells: true);
     }
 
-    /// <summary>Its time has come.</summary>
+    /// <summary>Handles the client's timer: connects, times out or sends requests.</summary>
     public void Act(long number)
     {
         if (number != _acts)
@@ -101,7 +97,7 @@ internal sealed partial class SimulatedClient
         ActLater(Math.Min(pause, _world.Plan.Tick * 500L));
     }
 
-    /// <summary>Its connection breaks; the server may not know for long.</summary>
+    /// <summary>Breaks the connection. The server may not notice for a long time.</summary>
     public void LoseConnection()
     {
         if (_wire is not { } wire)
@@ -109,7 +105,7 @@ internal sealed partial class SimulatedClient
 
         if (_chance.Happens(500))
         {
-            // Half open: neither knows.
+            // Half-open: neither end notices.
             wire.IsDead = true;
             _world.Probes.Hit("client-connection-half-open");
             return;
@@ -118,7 +114,7 @@ internal sealed partial class SimulatedClient
         Disconnect(tells: _chance.Happens(700));
     }
 
-    /// <summary>A server is gone.</summary>
+    /// <summary>Handles the crash of a server.</summary>
     public void ServerGone(SimulatedServer server)
     {
         if (_wire is not { } wire || wire.Server != server)
@@ -131,7 +127,7 @@ internal sealed partial class SimulatedClient
             wire.IsDead = true;
     }
 
-    /// <summary>What it has sent over a half-open connection gets through after all, wherever it is by now. Nothing gets back.</summary>
+    /// <summary>Delivers the frames sent over a half-open connection, even if the client has moved. It receives no responses.</summary>
     public void SendLate(ClientWire wire)
     {
         while (wire.Late.TryDequeue(out byte[]? frame))
@@ -141,7 +137,7 @@ internal sealed partial class SimulatedClient
         }
     }
 
-    /// <summary>Something has arrived.</summary>
+    /// <summary>Handles bytes from the server, or the end of the stream.</summary>
     public void Arrived(ClientWire wire)
     {
         if (ReadsFrom > _world.Now)
@@ -187,12 +183,12 @@ internal sealed partial class SimulatedClient
 
     private bool Connect()
     {
-        // Mostly the same server again, but not for ever.
+        // Retry the same server half of the time.
         if (_server == 0 || _chance.Happens(500))
             _server = Home != 0 ? Home : 1 + _chance.Below(_world.Servers.Length);
         SimulatedServer server = _world.Server(_server);
 
-        // In read-only mode a stranger serves its own tree, which the model does not know.
+        // In read-only mode, a member with foreign data serves a tree that the model does not know.
         if (!server.IsUp || server.PausedUntil > _world.Now || (server.Condition.IsStranger && _world.Plan.LocalSessions))
         {
             _server = 0;

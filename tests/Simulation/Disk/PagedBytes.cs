@@ -1,12 +1,12 @@
 namespace Coordination.Simulation.Disk;
 
 /// <summary>
-/// Bytes in pages that several contents share until one of them changes: large files cost no large arrays, and a sync or a crash copies little.
-/// What was never written is zero and has no page.
+/// A byte buffer with copy-on-write pages, so that large files need no large arrays and an fsync or crash copies little. Unwritten ranges
+/// read as zeros and have no page.
 /// </summary>
 internal sealed class PagedBytes
 {
-    /// <summary>Bytes of a page: few, because most files of a small world are small.</summary>
+    /// <summary>Small, because most simulated files are small.</summary>
     public const int PageSize = 1024;
 
     private Page[] _pages = [];
@@ -27,10 +27,9 @@ internal sealed class PagedBytes
         Length = length;
     }
 
-    /// <summary>How many there are.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Ends, or goes on with zeros.</summary>
+    /// <summary>Truncates the buffer or extends it with zeros.</summary>
     public void SetLength(int length)
     {
         int count = PagesOf(length);
@@ -49,7 +48,7 @@ internal sealed class PagedBytes
         Length = length;
     }
 
-    /// <summary>Replaces bytes that are there.</summary>
+    /// <summary>Overwrites bytes within the current length.</summary>
     public void Write(ReadOnlySpan<byte> bytes, int offset)
     {
         while (!bytes.IsEmpty)
@@ -65,7 +64,7 @@ internal sealed class PagedBytes
         }
     }
 
-    /// <summary>Reads bytes that are there.</summary>
+    /// <summary>Reads bytes within the current length.</summary>
     public void Read(Span<byte> buffer, int offset)
     {
         while (!buffer.IsEmpty)
@@ -81,7 +80,7 @@ internal sealed class PagedBytes
         }
     }
 
-    /// <summary>Takes over bytes that are there in both.</summary>
+    /// <summary>Copies a range that lies within both buffers.</summary>
     public void CopyFrom(PagedBytes source, int from, int to)
     {
         while (from < to)
@@ -100,17 +99,17 @@ internal sealed class PagedBytes
         }
     }
 
-    /// <summary>Takes over a page.</summary>
+    /// <summary>Shares a page of another buffer.</summary>
     public void Share(PagedBytes source, int page)
     {
         source._pages[page].IsOwn = false;
         _pages[page] = source._pages[page];
     }
 
-    /// <summary>Whether nothing was ever written to a page.</summary>
+    /// <summary>Whether a page was never written.</summary>
     public bool IsBlank(int page) => _pages[page].Bytes is null;
 
-    /// <summary>The same content, to be changed by itself.</summary>
+    /// <summary>Creates a copy-on-write copy.</summary>
     public PagedBytes Copy()
     {
         for (int i = 0; i < _pages.Length; i++)
@@ -118,7 +117,6 @@ internal sealed class PagedBytes
         return new PagedBytes(_pages.AsSpan().ToArray(), Length);
     }
 
-    /// <summary>All of it.</summary>
     public byte[] ToArray()
     {
         byte[] bytes = new byte[Length];
@@ -143,7 +141,7 @@ internal sealed class PagedBytes
     {
         public byte[]? Bytes;
 
-        /// <summary>Whether nobody else has it.</summary>
+        /// <summary>Whether the page is unshared and may be changed in place.</summary>
         public bool IsOwn;
     }
 }

@@ -3,14 +3,13 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Simulation.Disk;
 
-/// <summary>The machine lost its power in the middle of a call.</summary>
+/// <summary>Thrown when the simulated machine loses power during a disk call.</summary>
 internal sealed class SimulatedCrashException() : Exception("The simulated machine lost its power.");
 
 /// <summary>
-/// A disk in memory that keeps apart what is durable and what is not. After a crash each 512-byte sector of each unsynced write, each
-/// unsynced change of size and each unsynced change of a name is there or is not, drawn independently (names in the order in which they
-/// changed, as a journal keeps them, except that single removals may be missing). A failed sync drops the pending data and the next one
-/// succeeds, as on Linux.
+/// An in-memory disk that tracks what is durable. A crash keeps or drops each unsynced 512-byte sector and size change independently.
+/// Directory changes survive in order, as in a journal, except that single deletions may be lost. As on Linux, a failed fsync drops the
+/// pending data and the next fsync succeeds.
 /// </summary>
 internal sealed class SimulatedDisk : IDisk
 {
@@ -20,31 +19,29 @@ internal sealed class SimulatedDisk : IDisk
     private readonly HashSet<string> _directories = new(DiskPaths.Comparer);
     private readonly HashSet<string> _locks = new(DiskPaths.Comparer);
 
-    /// <summary>Calls that change something, so far.</summary>
+    /// <summary>The number of mutating calls so far.</summary>
     public int Operations { get; private set; }
 
-    /// <summary>The power goes during this operation, counted from 1; 0 never.</summary>
+    /// <summary>The 1-based operation during which power fails; 0 for never.</summary>
     public int CrashAt { get; set; }
 
-    /// <summary>This sync fails, counted in <see cref="Syncs"/> from 1; 0 none.</summary>
+    /// <summary>The value of <see cref="Syncs"/> at which an fsync fails; 0 for never.</summary>
     public int FailSyncAt { get; set; }
 
-    /// <summary>This write fails after a part of it, counted in <see cref="Writes"/> from 1, because the disk is full; 0 none.</summary>
+    /// <summary>The value of <see cref="Writes"/> at which a write fails halfway because the disk is full; 0 for never.</summary>
     public int FailWriteAt { get; set; }
 
-    /// <summary>Writes so far.</summary>
     public int Writes { get; private set; }
 
-    /// <summary>The room that is reported.</summary>
+    /// <summary>The disk space to report.</summary>
     public DiskSpace Room { get; set; } = new(1L << 40, 1L << 40);
 
-    /// <summary>Whether a sync has failed: whoever uses the disk knows, and may not go on.</summary>
+    /// <summary>Whether an fsync has failed. The server has seen the error and must stop.</summary>
     public bool HasFailedSync { get; private set; }
 
-    /// <summary>Syncs so far.</summary>
     public int Syncs { get; private set; }
 
-    /// <summary>Loads a real directory; everything in it is durable.</summary>
+    /// <summary>Loads a real directory as durable content.</summary>
     public static SimulatedDisk From(string source, string target)
     {
         SimulatedDisk disk = new();
@@ -58,7 +55,7 @@ internal sealed class SimulatedDisk : IDisk
         return disk;
     }
 
-    /// <summary>Everything in memory, durable or not, as a durable copy.</summary>
+    /// <summary>Copies the disk, and makes all visible content durable in the copy.</summary>
     public SimulatedDisk Copy()
     {
         SimulatedDisk copy = new();
@@ -68,16 +65,16 @@ internal sealed class SimulatedDisk : IDisk
         return copy;
     }
 
-    /// <summary>Writes a file, durably.</summary>
+    /// <summary>Writes a file durably.</summary>
     public void Put(string path, byte[] content) => Put(path, new SimulatedFile(content));
 
-    /// <summary>The content of a file as programs see it.</summary>
+    /// <summary>The visible content of a file, including unsynced writes.</summary>
     public byte[] Get(string path) => Existing(path).Content.ToArray();
 
-    /// <summary>The content of a file as it is after any crash; null if it may be gone altogether.</summary>
+    /// <summary>The durable content of a file; null if a crash may remove the file.</summary>
     public byte[]? DurableContent(string path) => _durableNames.TryGetValue(path, out SimulatedFile? file) ? file.Durable.ToArray() : null;
 
-    /// <summary>Whether a crash may take something of what programs see in a directory.</summary>
+    /// <summary>Whether a directory has unsynced changes.</summary>
     public bool HasPending(string directory)
     {
         if (_changes.Exists(change => change.IsIn(directory)))
@@ -91,13 +88,13 @@ internal sealed class SimulatedDisk : IDisk
         return false;
     }
 
-    /// <summary>The process that used the disk is gone, and the machine is not: nobody holds a lock, and nothing was lost.</summary>
+    /// <summary>Simulates the end of the process without a power loss: locks are released and no data is lost.</summary>
     public void ProcessEnded()
     {
         _locks.Clear();
         CrashAt = FailSyncAt = FailWriteAt = 0;
 
-        // The call in the middle of which the process ended was carried out.
+        // A directory change that the crash interrupted still takes effect.
         _names.Clear();
         foreach ((string path, SimulatedFile file) in _durableNames)
             _names[path] = file;
@@ -105,7 +102,9 @@ internal sealed class SimulatedDisk : IDisk
             change.ApplyTo(_names);
     }
 
-    /// <summary>What the disk may hold after the power failed now. <paramref name="survival"/> is the chance of each unsynced piece.</summary>
+    /// <summary>
+    /// A possible state of the disk after a power loss. Each unsynced change survives with probability <paramref name="survival"/>.
+    /// </summary>
     public SimulatedDisk AfterCrash(Random random, double survival)
     {
         Dictionary<string, SimulatedFile> names = new(_durableNames, DiskPaths.Comparer);

@@ -1,6 +1,6 @@
 namespace Coordination.Simulation.Disk;
 
-/// <summary>The content of one file of a <see cref="SimulatedDisk"/>: what is durable, what programs see, and the sectors that differ.</summary>
+/// <summary>A file of a <see cref="SimulatedDisk"/>: its durable content, its visible content and its dirty sectors.</summary>
 internal sealed class SimulatedFile
 {
     private const int Sector = 512;
@@ -10,7 +10,7 @@ internal sealed class SimulatedFile
     private readonly PagedBytes _durable;
     private readonly PagedBytes _content;
 
-    // Not so behind a failed sync: then programs see what will never be durable.
+    // False after a failed fsync, which leaves visible data that will never be durable.
     private bool _differsOnlyWhereDirty = true;
 
     public SimulatedFile(byte[] durable)
@@ -24,16 +24,14 @@ internal sealed class SimulatedFile
         _content = durable.Copy();
     }
 
-    /// <summary>How long it is for programs.</summary>
     public int Length => _content.Length;
 
-    /// <summary>What programs see.</summary>
+    /// <summary>The visible content, including unsynced writes.</summary>
     public PagedBytes Content => _content;
 
-    /// <summary>What is there after any crash.</summary>
     public PagedBytes Durable => _durable;
 
-    /// <summary>Whether something of it may be gone after a crash. Whether a cut is durable is another question.</summary>
+    /// <summary>Whether a crash may lose data. Unsynced truncations do not count.</summary>
     public bool HasPending => _dirty.Count > 0 || _durable.Length < _content.Length;
 
     public void Write(ReadOnlySpan<byte> bytes, int offset)
@@ -54,7 +52,7 @@ internal sealed class SimulatedFile
         _sizes.Add(length);
     }
 
-    /// <summary>These sectors are on the disk, but nothing of the file's size is, and no error was collected.</summary>
+    /// <summary>Writes a range back to the disk without an fsync, so pending size changes stay pending and no error is reported.</summary>
     public void MakeLikely(int offset, int length)
     {
         int end = Math.Min(offset + length, _content.Length);
@@ -65,7 +63,7 @@ internal sealed class SimulatedFile
 
     public void MakeDurable()
     {
-        // Where the file was cut and extended again, zeros took the place of what is durable: they are no sectors that were written.
+        // A truncation followed by an extension zeroes durable data without marking its sectors dirty.
         int shortest = _durable.Length;
         foreach (int size in _sizes)
             shortest = Math.Min(shortest, size);
@@ -78,7 +76,7 @@ internal sealed class SimulatedFile
             if (from >= to)
                 continue;
 
-            // Where a page has been written up to its end, or for the first time, all of it is the same now, and mostly nobody writes there again.
+            // Share a page that is complete or new: both copies are now equal, and it is rarely written again.
             int page = sector / SectorsOfPage;
             if (_differsOnlyWhereDirty && (sector % SectorsOfPage == SectorsOfPage - 1 || _durable.IsBlank(page)))
                 _durable.Share(_content, page);
@@ -90,7 +88,7 @@ internal sealed class SimulatedFile
         _sizes.Clear();
     }
 
-    /// <summary>As after a failed sync: the pages count as clean, so the data is visible and will never be written.</summary>
+    /// <summary>Simulates a failed fsync: the pages are marked clean, so the data stays visible but is never written.</summary>
     public void DropPending()
     {
         _differsOnlyWhereDirty = false;

@@ -6,31 +6,29 @@ using Coordination.Simulation.Disk;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>Something for the disk to do: entries to be logged, or an order between them.</summary>
+/// <summary>A disk job: log entries to append, or a command that is ordered between them.</summary>
 internal sealed class DiskJob
 {
-    /// <summary>Entries; null for an order.</summary>
+    /// <summary>The entries to append; null for a command.</summary>
     public LogBatch? Entries { get; init; }
 
-    /// <summary>The order.</summary>
     public DiskOrder Order { get; init; }
 
-    /// <summary>The snapshot to be installed.</summary>
     public RecoveredState? Received { get; init; }
 
-    /// <summary>Whether the tree is beyond a cut.</summary>
+    /// <summary>Whether the tree contains transactions that the truncation removes.</summary>
     public bool MustRebuild { get; init; }
 
-    /// <summary>The tree that was built anew.</summary>
+    /// <summary>The tree that was rebuilt after a truncation.</summary>
     public RecoveredState? Rebuilt { get; set; }
 
-    /// <summary>Whether the files were cut.</summary>
+    /// <summary>Whether the truncation succeeded.</summary>
     public bool IsDone { get; set; }
 }
 
 /// <summary>
-/// What a server's disk is doing and has to do: one thing after the other, what piled up meanwhile together, as the log's thread does it. It
-/// takes effect at the end of its time, unless a crash comes first: then it takes effect up to some operation.
+/// A server's queue of disk jobs. Like the real log thread, it runs jobs in order and batches those that have accumulated. A batch takes
+/// effect when its duration ends. A crash before then applies only some of its operations.
 /// </summary>
 internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Chance chance)
 {
@@ -42,7 +40,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
     private long _number;
     private bool _isRunning;
 
-    /// <summary>Whether the machine loses its power while the disk does what comes next.</summary>
+    /// <summary>Whether the machine loses power during the next batch.</summary>
     public bool IsDoomed { get; set; }
 
     /// <summary>Whether the disk completes nothing, not even the jobs that it has begun.</summary>
@@ -60,16 +58,14 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
         }
     }
 
-    /// <summary>Until when nothing that is submitted now can begin.</summary>
+    /// <summary>The earliest time at which a new job can start.</summary>
     public long BusyUntil => Math.Max(_busyUntil, _isRunning ? _runningUntil : 0);
 
-    /// <summary>Whether nothing is being done, and nothing waits.</summary>
     public bool IsIdle => !_isRunning && _waiting.Count == 0;
 
-    /// <summary>Whether there is nothing to be told either: then a turn may do its sync by itself.</summary>
+    /// <summary>Whether the disk is idle and no completion is pending, so that the loop may fsync inline.</summary>
     public bool IsQuiet => IsIdle && _completed.Count == 0;
 
-    /// <summary>Takes what a turn wants done.</summary>
     public void Submit(DiskJob job)
     {
         _waiting.Add(job);
@@ -86,10 +82,10 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
         Done(++_number);
     }
 
-    /// <summary>Does nothing for a while.</summary>
+    /// <summary>Stalls the disk.</summary>
     public void Delay(long microseconds) => _busyUntil = world.Now + microseconds;
 
-    /// <summary>The time is over: it is done. The server takes the answers in turns.</summary>
+    /// <summary>Executes the running batch when its duration ends, and reports each completion to the server.</summary>
     public void Done(long number)
     {
         if (number != _number || !_isRunning)
@@ -104,8 +100,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
             BeginNext();
     }
 
-    /// <summary>Everything stops in the middle of what is being done.</summary>
-    /// <returns>Whether a sync failed in that last moment.</returns>
+    /// <summary>Crashes partway through the running batch. Returns whether an fsync failed before the crash.</summary>
     public bool BreakOff(int operations)
     {
         if (!_isRunning)
@@ -153,7 +148,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
         if (!IsDoomed)
             return;
 
-        // The machine's power asks nobody whether its server stands still.
+        // The event has no server, because power also fails while the server is paused.
         IsDoomed = false;
         int incarnation = server.Incarnation;
         Action stop = () =>
@@ -178,7 +173,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
         }
     }
 
-    /// <summary>What stands together becomes durable together.</summary>
+    /// <summary>Appends consecutive batches with one fsync.</summary>
     private int Append(List<DiskJob> jobs, int at, bool hasCompletions)
     {
         LogBatch batch = jobs[at].Entries!;

@@ -5,7 +5,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>History from the files on its way to a learner, a slice at a time.</summary>
+/// <summary>Sends log entries from disk to a learner, one slice at a time.</summary>
 internal sealed class HistoryPiece(StorageEngine engine, Zxid after, Zxid upTo) : IPeerTransfer
 {
     private const int SliceBytes = 4096;

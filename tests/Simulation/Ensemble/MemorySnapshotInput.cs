@@ -4,7 +4,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>The body of a snapshot that has arrived completely.</summary>
+/// <summary>Reads the body of a fully received snapshot.</summary>
 internal sealed class MemorySnapshotInput(byte[] body) : ISnapshotInput
 {
     private int _position;

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Simulation.Ensemble;
 
 /// <summary>
-/// Everything between servers: connections that deliver in order and late, and hold what is cut until it heals or they break; election
-/// connections that carry the last word from each to each; which directions are cut.
+/// The network between servers. Quorum connections deliver in order with a delay, and hold data during a partition until it heals or they
+/// break. Election connections carry each server's latest notification. Each direction can be cut separately.
 /// </summary>
 internal sealed class Network
 {
@@ -30,13 +30,13 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Connections that are not over.</summary>
+    /// <summary>The quorum connections. Closed ones are removed at the next connect.</summary>
     public IReadOnlyList<PeerWire> Wires => _wires;
 
-    /// <summary>Whether nothing gets from one to another.</summary>
+    /// <summary>Whether traffic in one direction is blocked.</summary>
     public bool IsCut(long from, long to) => _cuts[from, to];
 
-    /// <summary>Whether two reach each other.</summary>
+    /// <summary>Whether traffic flows in both directions.</summary>
     public bool IsConnected(long one, long other) => !_cuts[one, other] && !_cuts[other, one];
 
     /// <summary>Whether a learner can connect to a leader.</summary>
@@ -65,14 +65,14 @@ internal sealed class Network
         }
     }
 
-    /// <summary>How long something takes, this time.</summary>
+    /// <summary>Draws the latency of one packet.</summary>
     public long Latency()
     {
         int typical = _world.Plan.LinkLatency;
         long latency = (typical / 2) + _chance.Exponential(typical / 2);
         long delay = _chance.Happens(20) ? _chance.Exponential(typical * 20) : 0;
 
-        // A network that holds a packet back for longer than syncLimit has not healed.
+        // A healed network must not delay a packet beyond syncLimit.
         return latency + (_world.Faults.IsOver ? Math.Min(delay, _world.Plan.Tick * 1000L) : delay);
     }
 
@@ -84,12 +84,12 @@ internal sealed class Network
 
         _cuts[from, to] = true;
 
-        // The election connection of the two breaks if that lasts.
+        // The election connection breaks if the partition lasts.
         NoticeLater(from, to);
         NoticeLater(to, from);
     }
 
-    /// <summary>Ends all cuts, and what kept the bytes of clients from arriving.</summary>
+    /// <summary>Ends all partitions, and delivers the client frames that half-open connections have held.</summary>
     public void Heal()
     {
         _heals++;
@@ -97,7 +97,7 @@ internal sealed class Network
         _blockedQuorumPorts.Clear();
         foreach (PeerWire wire in _wires.ToArray())
         {
-            // What was held for long has mostly led to the end of the connection.
+            // A long partition can break a connection that has undelivered data.
             bool breaks = _world.Plan.Script is null && _chance.Happens(200)
                 && (wire.AtLearner.Incoming.Count > 0 || wire.AtLeader.Incoming.Count > 0);
             if (breaks)
@@ -120,7 +120,7 @@ internal sealed class Network
             server.HearLate();
     }
 
-    /// <summary>A server has started: the others hear of it, and it hears whom it cannot reach.</summary>
+    /// <summary>Resets the election connections of a server that has started, and notifies both ends of their reachability.</summary>
     public void Started(SimulatedServer server)
     {
         foreach (SimulatedServer other in _world.Servers)
@@ -135,7 +135,7 @@ internal sealed class Network
         }
     }
 
-    /// <summary>A server is gone; its machine says so for it, or is gone too.</summary>
+    /// <summary>Closes the connections of a server that has stopped. After a silent stop, its peers see no end of stream.</summary>
     public void Stopped(SimulatedServer server, bool isSilent)
     {
         foreach (PeerWire wire in _wires)
@@ -150,7 +150,7 @@ internal sealed class Network
             if (isSilent)
                 continue;
 
-            // Some of what was on its way gets lost with the connection.
+            // Some data in flight is lost with the connection.
             Piece[] pieces = [.. own.Other.Incoming];
             int kept = _chance.Happens(500) ? pieces.Length : _chance.Below(pieces.Length + 1);
             own.Other.Incoming.Clear();
@@ -176,7 +176,7 @@ internal sealed class Network
         learner.Reach(wire.AtLearner);
     }
 
-    /// <summary>Both ends learn that their connection is gone, each at its own time; perhaps one never does.</summary>
+    /// <summary>Breaks a connection. Each end notices after its own delay, or never.</summary>
     public void Break(PeerWire wire)
     {
         _world.Probes.Hit("connection-broken");
@@ -208,12 +208,11 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Sends bytes to an end.</summary>
     public void Send(PeerEnd to, ReadOnlySpan<byte> bytes)
     {
         if (to.IsOver && to.Server.IsUp)
         {
-            // Nobody is there any more: the machine says so.
+            // The receiving end is closed, so its machine resets the connection.
             SendEnd(to.Other);
             return;
         }
@@ -231,14 +230,14 @@ internal sealed class Network
         Enqueue(to, bytes.ToArray());
     }
 
-    /// <summary>Tells an end that the connection is over.</summary>
+    /// <summary>Sends the end of the stream.</summary>
     public void SendEnd(PeerEnd to)
     {
         if (!to.IsOver && !to.Wire.IsDead)
             Enqueue(to, null);
     }
 
-    /// <summary>Something arrives, if it is not cut off.</summary>
+    /// <summary>Delivers the data that is due, unless a partition blocks it.</summary>
     public void Arrive(PeerEnd end)
     {
         while (end.Incoming.TryPeek(out Piece piece) && piece.ArrivesAt <= _world.Now && end.Server.IsUp && !end.IsOver)
@@ -250,7 +249,6 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Sends a notification.</summary>
     public void Notify(SimulatedServer from, long to, in ElectionNotification notification)
     {
         using FrameBuffer frame = new();
@@ -261,14 +259,14 @@ internal sealed class Network
         frame.EndFrame(mark);
         ElectionPair pair = _pairs[from.Sid, to];
 
-        // No new connection comes about where one direction is cut. The transport keeps the last message until there is one.
+        // A partition in either direction prevents a new connection. The transport keeps the last message until it connects.
         byte[] message = frame.WrittenSpan.ToArray();
         pair.Unsent = pair.IsReachable ? null : message;
         if (!pair.IsReachable)
             return;
         Schedule(pair, message);
 
-        // Whoever connects anew says its last word again, whether it had arrived or not.
+        // After a reconnect, the real transport resends its last notification, even if it was delivered.
         if (_world.Plan.Besides.DoubledVotes is > 0 and var often && _chance.Happens(often))
         {
             _world.Probes.Hit("vote-doubled");
@@ -276,10 +274,11 @@ internal sealed class Network
         }
     }
 
-    /// <summary>A notification arrives, if it is not cut off.</summary>
+    /// <summary>Delivers the notifications that are due, unless a partition blocks them.</summary>
     public void Arrive(ElectionPair pair)
     {
-        // By its time and not one for each event: the events of a server that stood still and was killed come long after those of the next one.
+        // Deliver by arrival time, not one per event: the events of a server that was killed while paused fire long after those of its next
+        // process.
         while (pair.InFlight.TryPeek(out Notice next) && next.ArrivesAt <= _world.Now)
         {
             pair.InFlight.Dequeue();
@@ -300,7 +299,7 @@ internal sealed class Network
 
     private bool CanConnect(ElectionPair pair) => _world.Server(pair.To).IsUp && IsConnected(pair.From, pair.To) && !pair.IsBlocked;
 
-    /// <summary>After a while, one server notices whether it has a connection to another.</summary>
+    /// <summary>Tells a server after a delay whether its election connection to another server is up.</summary>
     private void NoticeLater(long observer, long target)
     {
         ElectionPair pair = _pairs[observer, target];
@@ -325,7 +324,7 @@ internal sealed class Network
         });
     }
 
-    /// <summary>The connection to a process that is not there any more breaks, however soon there is another one.</summary>
+    /// <summary>Breaks the connection to a process that has ended, even if the server restarts immediately.</summary>
     private void BreakLater(SimulatedServer observer, ElectionPair pair) => observer.Later(Latency(), () =>
     {
         if (!pair.IsReachable)
@@ -363,32 +362,31 @@ internal sealed class Network
     }
 }
 
-/// <summary>The election connection as one of its two servers uses it for sending.</summary>
+/// <summary>One direction of an election connection.</summary>
 internal sealed class ElectionPair(long from, long to)
 {
     public long From { get; } = from;
 
     public long To { get; } = to;
 
-    /// <summary>On its way.</summary>
     public Queue<Notice> InFlight { get; } = new();
 
-    /// <summary>Stopped by a cut.</summary>
+    /// <summary>Messages that a partition has held back.</summary>
     public Queue<byte[]> Held { get; } = new();
 
-    /// <summary>When the last of it arrives.</summary>
+    /// <summary>The arrival time of the last message in flight.</summary>
     public long LastArrival { get; set; }
 
-    /// <summary>The last message, if there was no connection for it.</summary>
+    /// <summary>The last message, if there was no connection to send it on.</summary>
     public byte[]? Unsent { get; set; }
 
     /// <summary>Whether a firewall drops this connection's traffic.</summary>
     public bool IsBlocked { get; set; }
 
-    /// <summary>What the sender knows.</summary>
+    /// <summary>Whether the sender considers the connection up.</summary>
     public bool IsReachable { get; set; } = true;
 
-    /// <summary>The sender begins anew.</summary>
+    /// <summary>Resets the connection because the sender has restarted.</summary>
     public void Restart()
     {
         Held.Clear();
@@ -396,7 +394,7 @@ internal sealed class ElectionPair(long from, long to)
         IsReachable = true;
     }
 
-    /// <summary>The receiver begins anew: what was on its way to the process before it gets lost.</summary>
+    /// <summary>Drops the messages in flight because the receiver has restarted.</summary>
     public void Lose()
     {
         Held.Clear();
@@ -404,7 +402,5 @@ internal sealed class ElectionPair(long from, long to)
     }
 }
 
-/// <summary>A notification on its way.</summary>
-/// <param name="ArrivesAt">When it is there.</param>
-/// <param name="Message">Its bytes.</param>
+/// <summary>A notification in flight.</summary>
 internal readonly record struct Notice(long ArrivesAt, byte[] Message);

@@ -7,15 +7,15 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>Something on its way to one end of a connection.</summary>
-/// <param name="ArrivesAt">When, if nothing is cut.</param>
-/// <param name="Bytes">What; null: the end of the connection.</param>
+/// <summary>Data in flight to one end of a connection.</summary>
+/// <param name="ArrivesAt">The arrival time, unless a partition delays it.</param>
+/// <param name="Bytes">The data; null marks the end of the stream.</param>
 internal readonly record struct Piece(long ArrivesAt, byte[]? Bytes);
 
-/// <summary>A connection of a learner to its leader: bytes in order, in each direction, until it breaks.</summary>
+/// <summary>A quorum connection between a learner and its leader. It delivers bytes in order in each direction until it breaks.</summary>
 internal sealed class PeerWire
 {
-    /// <summary>What the rules know of what was said on it.</summary>
+    /// <summary>What the invariant checks have recorded about its packets.</summary>
     public SentPackets Said { get; } = new();
 
     public PeerWire(SimulatedServer learner, SimulatedServer leader, long id, bool isForObservers)
@@ -29,10 +29,10 @@ internal sealed class PeerWire
 
     public PeerEnd AtLeader { get; }
 
-    /// <summary>Whether nothing gets through any more, though an end may not know yet.</summary>
+    /// <summary>Whether the connection drops all traffic. An end may not have noticed yet.</summary>
     public bool IsDead { get; set; }
 
-    /// <summary>Whether neither end wants anything of it any more.</summary>
+    /// <summary>Whether both ends are closed.</summary>
     public bool IsOver => AtLearner.IsOver && AtLeader.IsOver;
 
     /// <inheritdoc/>
@@ -41,7 +41,7 @@ internal sealed class PeerWire
     public PeerEnd Other(PeerEnd end) => ReferenceEquals(end, AtLearner) ? AtLeader : AtLearner;
 }
 
-/// <summary>One end of it.</summary>
+/// <summary>One end of a <see cref="PeerWire"/>.</summary>
 internal sealed class PeerEnd
 {
     public PeerEnd(PeerWire wire, SimulatedServer server, long id, bool isIncoming, bool isForObservers = false)
@@ -55,31 +55,31 @@ internal sealed class PeerEnd
 
     public SimulatedServer Server { get; }
 
-    /// <summary>What the core sees.</summary>
+    /// <summary>The server core's view of the connection.</summary>
     public PeerLink Link { get; }
 
-    /// <summary>What is on its way here.</summary>
+    /// <summary>Data in flight to this end.</summary>
     public Queue<Piece> Incoming { get; } = new();
 
-    /// <summary>When the last of it arrives.</summary>
+    /// <summary>The arrival time of the last data in flight.</summary>
     public long LastArrival { get; set; }
 
-    /// <summary>When the last piece of a snapshot or of a history from files arrives.</summary>
+    /// <summary>The arrival time of the last piece of a snapshot or log transfer.</summary>
     public long TransferArrivesAt { get; set; }
 
-    /// <summary>What has arrived and was not taken.</summary>
+    /// <summary>Bytes that have arrived but are not processed yet.</summary>
     public FrameBuffer Received { get; } = new(512);
 
-    /// <summary>The connection stands at this end.</summary>
+    /// <summary>Whether this end has connected.</summary>
     public bool IsOpen { get; set; }
 
-    /// <summary>Whether this end is closed, or the server behind it is gone.</summary>
+    /// <summary>Whether this end is closed or its server has stopped.</summary>
     public bool IsOver { get; set; }
 
-    /// <summary>The snapshot that is coming in.</summary>
+    /// <summary>The snapshot that is being received.</summary>
     public SnapshotReception? Reception { get; set; }
 
-    /// <summary>What is going out beside everything else.</summary>
+    /// <summary>The snapshot or log transfer that is being sent.</summary>
     public IPeerTransfer? Transfer { get; set; }
 
     public PeerEnd Other => Wire.Other(this);
@@ -89,24 +89,23 @@ internal sealed class PeerEnd
         + $"{(Reception is null ? "" : Reception.HasAll ? ", has a snapshot" : ", takes a snapshot")}{(Transfer is null ? "" : ", transfers")}";
 }
 
-/// <summary>A snapshot on its way in: the bytes of its body, then the tree.</summary>
+/// <summary>Collects the bytes of an incoming snapshot, and then loads its tree.</summary>
 internal sealed class SnapshotReception(Zxid zxid)
 {
     private readonly SnapshotStreamScanner _scanner = new();
     private readonly List<byte> _body = [];
     private RecoveredState? _state;
 
-    /// <summary>Whether what comes next is a packet.</summary>
+    /// <summary>Whether the snapshot is complete, so that the next bytes are a packet.</summary>
     public bool HasAll => _scanner.IsComplete;
 
-    /// <summary>When bytes of it came last.</summary>
+    /// <summary>The time at which bytes last arrived.</summary>
     public long ProgressAt { get; set; }
 
     /// <summary>What the loaded tree says about its ensemble.</summary>
     public IdentityView Identity => EnsembleIdentity.Read(_state!.Tree, zxid);
 
-    /// <summary>Takes bytes.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Consumes the bytes that belong to the snapshot, and returns their count.</summary>
     public int Take(ReadOnlySpan<byte> bytes)
     {
         int count = _scanner.Scan(bytes, out int body);
@@ -114,10 +113,9 @@ internal sealed class SnapshotReception(Zxid zxid)
         return count;
     }
 
-    /// <summary>Builds the tree.</summary>
     public void Load() => _state = RecoveredState.Load(new MemorySnapshotInput([.. _body]), zxid);
 
-    /// <summary>The tree, once.</summary>
+    /// <summary>Returns the loaded state. It can be taken only once.</summary>
     public RecoveredState TakeState()
     {
         RecoveredState state = _state ?? throw new ViolationException("host", "a snapshot is to be installed that was not loaded");

@@ -5,10 +5,10 @@ using Coordination.Simulation.Clients;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <content>Connections of clients.</content>
+/// <content>Client connections.</content>
 internal sealed partial class SimulatedServer
 {
-    // Bytes that wait for a client that does not read before it is cut off.
+    // A client that does not read is disconnected when its unsent output exceeds this many bytes.
     private const int MostUnread = 1000;
 
     // A client with no request in flight may send this much while the writers are slowed.
@@ -22,7 +22,6 @@ internal sealed partial class SimulatedServer
 
     private bool HasTooMuchInFlight => Replica!.BytesInFlight >= _world.Plan.Memory?.InFlightBytes;
 
-    /// <summary>A client connects.</summary>
     public ClientWire Accept(SimulatedClient client)
     {
         ClientWire wire = new(client, this, new ClientLink(++_lastClient, Somewhere));
@@ -31,25 +30,25 @@ internal sealed partial class SimulatedServer
         return wire;
     }
 
-    /// <summary>A frame, or the end of a connection, has arrived.</summary>
+    /// <summary>Handles a client's frame or the end of its stream.</summary>
     public void Arrived(ClientWire wire)
     {
         if (!wire.ToServer.TryDequeue(out byte[]? frame) || wire.IsOverAtServer || !IsUp)
             return;
 
-        // The end stands behind the frames before it, and is not seen while they are not taken.
+        // The end of the stream is queued after the frames, so the server sees it only after reading them.
         wire.Pipe.Enqueue(frame);
         PumpClients();
     }
 
-    /// <summary>What clients have sent over half-open connections gets through after all.</summary>
+    /// <summary>Delivers the frames that clients have sent over half-open connections.</summary>
     public void HearLate()
     {
         foreach (ClientWire wire in _clients)
             wire.Client.SendLate(wire);
     }
 
-    /// <summary>Hands over what waits, as long as the server takes it.</summary>
+    /// <summary>Passes queued frames to the replica until it applies backpressure.</summary>
     private void PumpClients()
     {
         while (IsUp && _clients.Exists(CanTake))
@@ -143,7 +142,7 @@ internal sealed partial class SimulatedServer
             Later(1, PumpClients);
     }
 
-    /// <summary>The client's system takes no more: what there is for it waits here.</summary>
+    /// <summary>Holds the output until the client reads again, as a full socket buffer would.</summary>
     private void SendWhenRead(ClientWire wire)
     {
         if (wire.IsStuck)

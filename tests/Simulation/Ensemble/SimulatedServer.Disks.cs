@@ -5,12 +5,10 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>A disk as it was at some time, and what the rules knew of it.</summary>
-/// <param name="Disk">All of it, durable.</param>
-/// <param name="Shadow">The log.</param>
+/// <summary>A durable copy of a disk, with the matching shadow log.</summary>
 internal sealed record DiskCopy(SimulatedDisk Disk, ShadowLog Shadow);
 
-/// <content>Disks that are not what they were. Whether anybody needs what is lost is for others to know.</content>
+/// <content>Replaces and restores the disk. The caller decides whether the ensemble can afford the loss.</content>
 internal sealed partial class SimulatedServer
 {
     /// <summary>The directory of the logs.</summary>
@@ -19,7 +17,7 @@ internal sealed partial class SimulatedServer
     /// <summary>The directory of the snapshots.</summary>
     public const string SnapshotFiles = Data + "/version-2";
 
-    /// <summary>How many sets of files the quarantine folder takes.</summary>
+    /// <summary>How many sets of files the quarantine folder holds.</summary>
     public const int QuarantineLimit = 3;
 
     private const int RecordDelay = 5000;
@@ -37,7 +35,7 @@ internal sealed partial class SimulatedServer
         from root in (string[])[Data, Log]
         select $"{root}/{Quarantine.Name}/{slot}/version-2";
 
-    /// <summary>What has happened to its data.</summary>
+    /// <summary>The faults that were injected into its data.</summary>
     public DiskCondition Condition { get; private set; } = new();
 
     /// <summary>Whether its data is lost or set aside, and no leader has given it a history since. Then it has no vote.</summary>
@@ -46,29 +44,29 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether it knows the identity of its ensemble, also after a power loss.</summary>
     public bool KnowsIdentity => Store?.Commits.TryRead() is { } record && record.Id != Guid.Empty;
 
-    /// <summary>Whether the quarantine folder takes another set of files.</summary>
+    /// <summary>Whether the quarantine folder has space for another set of files.</summary>
     public bool HasQuarantineRoom => new Quarantine(Disk, StorageOptions).Room > 0;
 
-    /// <summary>Copies the disk. Nothing may be on its way there.</summary>
+    /// <summary>Copies the disk. No write may be in flight.</summary>
     public DiskCopy CopyDisk()
     {
         _world.Probes.Hit("disk-copied");
         return new DiskCopy(Disk.Copy(), Shadow.Copy());
     }
 
-    /// <summary>While it is down, it gets an empty disk.</summary>
+    /// <summary>Gives the stopped server an empty disk.</summary>
     public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = true });
 
-    /// <summary>While it is down, it gets an empty disk and may vote with it, as with the file <c>initialize</c>.</summary>
+    /// <summary>Gives the stopped server an empty disk with which it may vote, as the file <c>initialize</c> does.</summary>
     public void Initialize() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition());
 
-    /// <summary>While it is down, its disk becomes what it was.</summary>
+    /// <summary>Restores the stopped server's disk from a copy.</summary>
     public void SetBack(DiskCopy copy) => Exchange("disk-set-back", copy, new DiskCondition());
 
-    /// <summary>While it is down, it gets a disk with committed transactions that its ensemble lacks.</summary>
+    /// <summary>Gives the stopped server a disk with committed transactions that its ensemble lacks.</summary>
     public void BecomeStranger(DiskCopy copy) => Exchange("disk-foreign", copy, new DiskCondition { IsStranger = true });
 
-    /// <summary>While it is down, the operator deletes the content of its quarantine folder.</summary>
+    /// <summary>Empties the stopped server's quarantine folder, as an operator would.</summary>
     public void EmptyQuarantine()
     {
         foreach (string directory in QuarantineDirectories)
@@ -81,7 +79,7 @@ internal sealed partial class SimulatedServer
         Condition.Quarantined.Clear();
     }
 
-    /// <summary>While it is down, the operator accepts the loss of its data.</summary>
+    /// <summary>Accepts the loss of the stopped server's data, as an operator would.</summary>
     public void AcceptDataLoss() => Disk.Put($"{Data}/{Salvage.PermissionName}", []);
 
     private void Exchange(string probe, DiskCopy copy, DiskCondition condition)
@@ -94,7 +92,7 @@ internal sealed partial class SimulatedServer
 
     private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
     {
-        // A history that was given up no longer makes the member a stranger. Its files must still reach the quarantine folder.
+        // A discarded history no longer makes the member foreign. Its files must still reach the quarantine folder.
         if (hasAcceptedLoss && Condition.IsStranger)
             (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsDoubted = true });
         _world.Rules.StartedWithoutFiles(this, reason);
@@ -129,7 +127,7 @@ internal sealed partial class SimulatedServer
         }
         catch (DiskSyncException failed)
         {
-            // The real host goes on here. The simulated disk fails only one fsync, so the log would never see the failure.
+            // The real host continues here. The simulated disk fails only one fsync, so the log would never see the failure.
             DiskFailed(failed);
         }
         catch (DiskException)

@@ -8,10 +8,10 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <content>What a turn wants done.</content>
+/// <content>Executes the effects of a loop iteration.</content>
 internal sealed partial class SimulatedServer
 {
-    /// <summary>Microseconds for which a sync in a turn holds the server up at most, before another thread goes on.</summary>
+    /// <summary>How long an inline fsync can block the loop before another thread takes over, in microseconds.</summary>
     private const long LongestInPlace = 2 * LogPipeline.LookInterval * 1000;
 
     private readonly DiskQueue _orders;
@@ -20,7 +20,7 @@ internal sealed partial class SimulatedServer
     private bool _isBarred;
     private SnapshotOnItsWay? _snapshot;
 
-    /// <summary>The disk is through with what it was given; it may have failed, and then the server ends.</summary>
+    /// <summary>Completes the disk's running batch. A disk error stops the server.</summary>
     public void DiskDone(long number)
     {
         try
@@ -40,7 +40,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>The disk has done something.</summary>
+    /// <summary>Reports a completed disk job to the replica.</summary>
     public void DiskDid(DiskJob job)
     {
         Replica replica = Begin();
@@ -76,17 +76,16 @@ internal sealed partial class SimulatedServer
         End();
     }
 
-    /// <summary>Another tree takes the place of the present one: nobody knows yet that it is committed.</summary>
+    /// <summary>Replaces the tree. The new tree is not known to be committed yet.</summary>
     public void Replace(RecoveredState state)
     {
         Record.Applied = -1;
         Replica!.ReplaceState(state);
     }
 
-    /// <summary>A snapshot is due.</summary>
     public void BeginSnapshot()
     {
-        // What may have been lost is no tree to write a snapshot of: the next start would take that for data.
+        // Never snapshot a tree whose data may be lost: the next start would trust that snapshot.
         if (_isBarred || HasLostData || Condition.IsStranger || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
             return;
 
@@ -129,7 +128,7 @@ internal sealed partial class SimulatedServer
         }
     }
 
-    /// <summary>A server whose disk fails ends; the machine is started anew, because nobody knows what its memory holds.</summary>
+    /// <summary>Stops the server after a disk error. The machine reboots too, because its page cache can no longer be trusted.</summary>
     private void DiskFailed(DiskException failed)
     {
         if (!_world.Faults.MayFail(this))
@@ -139,7 +138,7 @@ internal sealed partial class SimulatedServer
         _world.Faults.Stop(this, isPower: true);
     }
 
-    /// <summary>Whether a turn may sync by itself: nobody else waits, and that is usually fast.</summary>
+    /// <summary>Whether the loop may fsync inline: no other input is waiting, and the disk is usually fast.</summary>
     private bool MaySyncInPlace => _world.Plan.SyncInPlace && Waiting == 0 && _orders.IsQuiet
         && _world.Plan.SyncLatency * TimeSpan.TicksPerMicrosecond <= LogPipeline.SlowForInPlace;
 
@@ -174,9 +173,7 @@ internal sealed partial class SimulatedServer
             StandStill();
     }
 
-    /// <summary>
-    /// The turn itself waits for the disk, and so does everything that arrives. If that takes long, the server goes on without it.
-    /// </summary>
+    /// <summary>Pauses the server during an inline fsync. If the fsync takes too long, the server resumes without it.</summary>
     private void StandStill()
     {
         long limit = _world.Now + LongestInPlace;
@@ -305,7 +302,7 @@ internal sealed partial class SimulatedServer
     {
         private const int SliceBytes = 2000;
 
-        /// <returns>Whether there is more to do.</returns>
+        /// <returns>Whether more slices remain.</returns>
         public bool Continue()
         {
             using FrameBuffer slice = new();

@@ -10,15 +10,15 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <content>Who it believes to belong to the ensemble: what stands in its files, and who writes them.</content>
+/// <content>Reads and writes the server's membership configuration files.</content>
 internal sealed partial class SimulatedServer
 {
     private const string ConfigurationFile = "/conf/zoo.cfg";
 
-    /// <summary>Where it keeps configurations; null where members do not change.</summary>
+    /// <summary>The store for configurations; null if reconfiguration is disabled.</summary>
     public IConfigurationStore? Configurations { get; private set; }
 
-    // What somebody writes about a server that is no member.
+    // The role that an operator writes into the configuration of a non-member.
     private QuorumRole RoleOfStranger => _world.Plan.Script is not null || _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
 
     private ZabStart StartFrom(RecoveredMember member)
@@ -30,7 +30,7 @@ internal sealed partial class SimulatedServer
         QuorumConfiguration? next = files.ReadNext();
         QuorumConfiguration members = ReadMembers(files) is { } known && IsToGoBy(known, next) ? known : WriteMembers();
 
-        // Half of them run in applications, which go by what the data shows where that is newer.
+        // Servers with odd ids act as embedded servers, which prefer the membership in their data if it is newer.
         string? file = Sid % 2 == 0 ? ConfigurationFile : null;
         EnsembleOptions options = new()
         {
@@ -45,7 +45,7 @@ internal sealed partial class SimulatedServer
         return Store!.StartOf(member, ConfigurationFiles.CommittedOf(options, proposed), proposed);
     }
 
-    // Whoever is being taken in starts as it is, but some write it into a list all the same.
+    // A joining server can start with its existing files, but half of the operators add it to the member list anyway.
     private bool IsToGoBy(QuorumConfiguration known, QuorumConfiguration? next) =>
         known.Find(Sid) is not null || (ConfigurationFiles.FindOwn(known, next, Sid) is not null && _chance.Happens(500));
 
@@ -57,7 +57,7 @@ internal sealed partial class SimulatedServer
         return $", members {MemberList.Of(known.Committed)}{(known.Proposed is { } next ? $", next {MemberList.Of(next)}" : "")}";
     }
 
-    /// <summary>As production reads them, but for what it warns of.</summary>
+    /// <summary>Reads the member list as the real server does, without the warnings.</summary>
     private QuorumConfiguration? ReadMembers(DynamicConfigurationFiles files)
     {
         if (SmallFile.TryRead(Disk, ConfigurationFile) is not { } text)
@@ -69,10 +69,7 @@ internal sealed partial class SimulatedServer
             : QuorumConfiguration.Parse(entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
     }
 
-    /// <summary>
-    /// Somebody sets up a server that does not belong to the ensemble, never did or does no more: with the members of that moment and itself,
-    /// as the manual wants it.
-    /// </summary>
+    /// <summary>Configures a new or removed server as the manual instructs: with the current members and the server itself.</summary>
     private QuorumConfiguration WriteMembers()
     {
         MemberList present = _world.Rules.Members.Present;

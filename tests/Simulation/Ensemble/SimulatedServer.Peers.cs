@@ -7,24 +7,24 @@ namespace Coordination.Simulation.Ensemble;
 /// <content>Connections to other servers.</content>
 internal sealed partial class SimulatedServer
 {
-    /// <summary>Whether a part of a snapshot has come in, and not all of it.</summary>
+    /// <summary>Whether a snapshot is partly received.</summary>
     public bool IsTakingSnapshot => _received is { Reception.HasAll: false };
 
-    /// <summary>A learner has connected.</summary>
+    /// <summary>Accepts a learner's connection.</summary>
     public void Accept(PeerEnd end)
     {
         end.IsOpen = true;
         Turn(replica => replica.Ensemble!.LearnerArrived(end.Link));
     }
 
-    /// <summary>The connection to the leader stands.</summary>
+    /// <summary>Reports that the connection to the leader is established.</summary>
     public void Reach(PeerEnd end)
     {
         end.IsOpen = true;
         Turn(replica => replica.Ensemble!.LeaderReached(end.Link));
     }
 
-    /// <summary>Something has arrived: bytes, or the end of the connection.</summary>
+    /// <summary>Handles bytes from a peer, or the end of the stream.</summary>
     public void Arrived(PeerEnd end, Piece piece)
     {
         if (piece.Bytes is not { } bytes)
@@ -41,7 +41,7 @@ internal sealed partial class SimulatedServer
         End();
     }
 
-    /// <summary>The connection is gone, as this end learns.</summary>
+    /// <summary>Reports a lost connection to the replica.</summary>
     public void Lose(PeerEnd end)
     {
         if (end.IsOver)
@@ -50,7 +50,7 @@ internal sealed partial class SimulatedServer
         Turn(replica => replica.Ensemble!.Lost(end.Link));
     }
 
-    /// <summary>Takes whole packets, and pieces of snapshots, as long as they are wanted.</summary>
+    /// <summary>Processes complete packets and snapshot bytes until the link closes.</summary>
     private void TakeAll(PeerEnd end, ZabPeer peer)
     {
         ReadOnlySpan<byte> rest = end.Received.WrittenSpan;
@@ -83,14 +83,14 @@ internal sealed partial class SimulatedServer
             rest = rest[packet.Length..];
         }
 
-        // What is kept moves to the front of the same memory.
+        // Move the unprocessed bytes to the start of the buffer.
         byte[] kept = rest.ToArray();
         end.Received.Clear();
         kept.CopyTo(end.Received.GetSpan(Math.Max(1, kept.Length)));
         end.Received.Advance(kept.Length);
     }
 
-    /// <summary>Whoever sends a snapshot and then falls silent is not waited for.</summary>
+    /// <summary>Closes the connection if the snapshot transfer stalls.</summary>
     private void Watch(PeerEnd end, SnapshotReception reception)
     {
         long limit = _world.Plan.Tick * 10_000L;
@@ -155,7 +155,7 @@ internal sealed partial class SimulatedServer
             sender.Link.Unsent = receiver.Incoming.Sum(piece => piece.ArrivesAt > receiver.TransferArrivesAt ? piece.Bytes?.Length ?? 0 : 0);
     }
 
-    /// <summary>Closes this end. The core hears of it in a later turn: it may be at work at this moment.</summary>
+    /// <summary>Closes this end. The core is notified in a later iteration, because one may be running now.</summary>
     private void End(PeerEnd end)
     {
         if (end.IsOver)
@@ -187,7 +187,7 @@ internal sealed partial class SimulatedServer
         TryConnect(order.Sid, ++_connecting, 0, order.Kind == NetworkOrderKind.ConnectAsObserver);
     }
 
-    /// <summary>Whether the address of a server stands in a configuration that counts here.</summary>
+    /// <summary>Whether the committed or the latest configuration has a server's address.</summary>
     private bool Knows(long sid)
     {
         Membership membership = Replica!.Ensemble!.Membership;

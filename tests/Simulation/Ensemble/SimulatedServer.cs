@@ -11,14 +11,14 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>How exactly a machine loses its power.</summary>
-/// <param name="Operations">How many operations of what the disk is doing it still does; null if what it does next never begins.</param>
-/// <param name="Survival">The chance of each piece that was written and not synced.</param>
+/// <summary>The details of a power loss.</summary>
+/// <param name="Operations">The index of the running batch's operation at which power fails; null if the batch never starts.</param>
+/// <param name="Survival">The probability that each unsynced change survives.</param>
 internal readonly record struct PowerLoss(int? Operations, double Survival);
 
 /// <summary>
-/// One server: the real replica over the real consensus and the real storage, hosted as production hosts it but for threads and sockets.
-/// Its disk and its clock survive it.
+/// One server: the real replica, consensus and storage, hosted as in production but without threads and sockets. Its disk and clock survive
+/// restarts.
 /// </summary>
 internal sealed partial class SimulatedServer : IMemberState
 {
@@ -46,13 +46,10 @@ internal sealed partial class SimulatedServer : IMemberState
         _orders = new DiskQueue(this, world, chance.Fork());
     }
 
-    /// <summary>Where it is.</summary>
     public SimulatedWorld World => _world;
 
-    /// <summary>Its number.</summary>
     public long Sid { get; }
 
-    /// <summary>The disk.</summary>
     public SimulatedDisk Disk { get; private set; } = new();
 
     /// <summary>The replica; null while the server is down.</summary>
@@ -61,40 +58,37 @@ internal sealed partial class SimulatedServer : IMemberState
     /// <summary>Log, snapshots and epochs; null while the server is down.</summary>
     public MemberStore? Store { get; private set; }
 
-    /// <summary>What the rules know of its log.</summary>
+    /// <summary>The invariant checks' copy of its log.</summary>
     public ShadowLog Shadow { get; private set; } = new();
 
-    /// <summary>What the rules know of it otherwise.</summary>
+    /// <summary>The other state that the invariant checks track for it.</summary>
     public ServerRecord Record { get; } = new();
 
-    /// <summary>How often it was started.</summary>
+    /// <summary>Incremented at each start and stop, so that callbacks of an earlier process are ignored.</summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>Until when it stands still.</summary>
+    /// <summary>The time at which its pause ends.</summary>
     public long PausedUntil { get; private set; }
 
     /// <summary>Whether it resumes by reading its clients' sockets, before it sees its timers and the other members.</summary>
     public bool ReadsClientsFirst { get; private set; }
 
-    /// <summary>How much has come while it stood still, and was not taken yet.</summary>
+    /// <summary>The number of unprocessed events that arrived during a pause.</summary>
     public int Waiting { get; set; }
 
-    /// <summary>Until when it stands still, or its disk does: nobody can expect anything of it before.</summary>
+    /// <summary>The time until which the server is paused or its disk is busy. No progress is required before then.</summary>
     public long HeldUpUntil => Math.Max(PausedUntil, _orders.BusyUntil);
 
-    /// <summary>Whether it is up.</summary>
     public bool IsUp => Replica is not null;
 
-    /// <summary>Whether its disk has something to do.</summary>
     public bool IsDiskBusy => !_orders.IsIdle;
 
-    /// <summary>Whether its disk has reached its reserve.</summary>
+    /// <summary>Whether free space has dropped to the disk reserve.</summary>
     public bool IsDiskFull { get; private set; }
 
-    /// <summary>Whether it serves clients.</summary>
     public bool IsServing => Replica is { IsServing: true };
 
-    /// <summary>Whether it leads and is established.</summary>
+    /// <summary>Whether it is an established leader.</summary>
     public bool IsLeading => Replica is { IsServing: true, Status.State: PeerState.Leading };
 
     /// <summary>Its monotonic clock.</summary>
@@ -117,19 +111,19 @@ internal sealed partial class SimulatedServer : IMemberState
         SnapRetainCount = _world.Plan.SnapRetain,
         SnapshotSizeFactor = _world.Plan.SnapshotSizeFactor,
 
-        // As little as it takes to be exceeded.
+        // Small enough that runs exceed it.
         MaxLaggingLogBytes = _world.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
         TrustsEmpty = !Condition.IsWiped,
         RepairsDamage = IsCurrent,
         QuarantineLimit = QuarantineLimit,
     };
 
-    /// <summary>A number for the state it is in.</summary>
+    /// <summary>A hash of its state.</summary>
     public ulong StateMark => Replica is null
         ? 0
         : (ulong)Replica.LastProcessed.Value ^ (Replica.State.Tree.Digest << 1) ^ ((ulong)Replica.Status.State << 40) ^ (ulong)Shadow.DurableCount;
 
-    /// <summary>Starts, or starts again, with what is on its disk.</summary>
+    /// <summary>Starts the server and recovers from its disk.</summary>
     public void Start()
     {
         Incarnation++;
@@ -157,23 +151,23 @@ internal sealed partial class SimulatedServer : IMemberState
             Later(1, TellRoom);
     }
 
-    /// <summary>Its process ends at once; the machine goes on, and with it what the disk has not written yet.</summary>
+    /// <summary>Kills the process. The machine keeps running, so unsynced writes survive.</summary>
     public void Kill()
     {
         bool hasFailed = _chance.Happens(400) && _orders.BreakOff(_chance.Below(12));
         Gone();
         Disk.ProcessEnded();
 
-        // What the system has dropped it still shows: nobody may go on with such a machine.
+        // After a failed fsync, the page cache still shows the dropped data, so the machine must reboot.
         if (hasFailed)
             Disk = Disk.AfterCrash(_chance.ToRandom(), 0);
     }
 
-    /// <summary>Its machine loses power, perhaps in the middle of what the disk is doing.</summary>
-    /// <param name="loss">Where exactly, and what is left of it; null for chance.</param>
+    /// <summary>Cuts the machine's power, possibly during a disk operation.</summary>
+    /// <param name="loss">When power fails and how much survives; null to choose at random.</param>
     public void LosePower(PowerLoss? loss = null)
     {
-        // Most batches are one write and one sync: the first operations are the ones that matter.
+        // Most batches are one write and one fsync, so prefer the first operations.
         if (loss is null && IsUp && _chance.Happens(800))
             _orders.BreakOff(_chance.Below(_chance.Of(2, 12)));
         else if (loss is { Operations: { } operations } && IsUp)
@@ -182,26 +176,24 @@ internal sealed partial class SimulatedServer : IMemberState
         Disk = Disk.AfterCrash(_chance.ToRandom(), loss?.Survival ?? _chance.Of(0, 1, 0.5, 0.5, 0.9, 0.1));
     }
 
-    /// <summary>Its machine loses power when the disk has something to do next.</summary>
+    /// <summary>Schedules a power loss for the disk's next batch.</summary>
     public void Doom() => _orders.IsDoomed = true;
 
-    /// <summary>Or it does not after all.</summary>
+    /// <summary>Cancels the scheduled power loss.</summary>
     public void Undoom() => _orders.IsDoomed = false;
 
-    /// <summary>It stands still: nothing happens to it for a while, and then everything at once.</summary>
+    /// <summary>Pauses the process. Its events accumulate and arrive together when it resumes.</summary>
     public void Pause(long until, bool readsClientsFirst = false)
     {
         PausedUntil = Math.Max(PausedUntil, until);
         ReadsClientsFirst = readsClientsFirst;
     }
 
-    /// <summary>Somebody sets the clock.</summary>
     public void SetWallClock(long milliseconds) => _wallOffset = milliseconds;
 
-    /// <summary>The next sync fails.</summary>
     public void FailNextSync() => Disk.FailSyncAt = Disk.Syncs + 1;
 
-    /// <summary>Its disk reaches its reserve, or has room again.</summary>
+    /// <summary>Simulates free space dropping to the reserve, or recovering.</summary>
     public void SetDiskFull(bool isFull)
     {
         if (IsDiskFull == isFull)
@@ -210,10 +202,10 @@ internal sealed partial class SimulatedServer : IMemberState
         Later(1, TellRoom);
     }
 
-    /// <summary>The disk is busy with something else for a while.</summary>
+    /// <summary>Stalls the disk.</summary>
     public void DelayDisk(long microseconds) => _orders.Delay(microseconds);
 
-    /// <summary>Begins a turn.</summary>
+    /// <summary>Begins a loop iteration.</summary>
     public Replica Begin()
     {
         if (_isInTurn)
@@ -224,7 +216,7 @@ internal sealed partial class SimulatedServer : IMemberState
         return Replica;
     }
 
-    /// <summary>Ends it: whatever follows from its inputs is carried out.</summary>
+    /// <summary>Ends the loop iteration and executes its effects.</summary>
     public void End()
     {
         Replica replica = Replica!;
@@ -237,7 +229,7 @@ internal sealed partial class SimulatedServer : IMemberState
         CarryOut(replica);
         _isInTurn = false;
 
-        // A test that limits the answers also decides when they continue.
+        // A test that limits the responses also decides when they continue.
         if (replica.HasWaitingAnswers && !_isAnswerDue && replica.AnswerShare is null)
         {
             _isAnswerDue = true;
@@ -249,14 +241,14 @@ internal sealed partial class SimulatedServer : IMemberState
         SetTimer(replica);
     }
 
-    /// <summary>A turn with one input.</summary>
+    /// <summary>Runs a loop iteration with one input.</summary>
     public void Turn(Action<Replica> input)
     {
         input(Begin());
         End();
     }
 
-    /// <summary>Its time has come.</summary>
+    /// <summary>Handles a timer event, unless a newer timer has replaced it.</summary>
     public void Timer(long number)
     {
         if (number != _lastTimer || Replica is null)
@@ -266,7 +258,7 @@ internal sealed partial class SimulatedServer : IMemberState
         End();
     }
 
-    /// <summary>Does something soon, if this process is still there.</summary>
+    /// <summary>Runs an action after a delay, unless the process has ended by then.</summary>
     public void Later(long microseconds, Action action)
     {
         int incarnation = Incarnation;
@@ -285,12 +277,12 @@ internal sealed partial class SimulatedServer : IMemberState
             + (HeldUpUntil > _world.Now ? $", held up until {HeldUpUntil / 1000} ms" : "")
             + DescribeMembers() + (Replica.Status.State == PeerState.Looking ? $", {Replica.Ensemble!.Election}" : "");
 
-    /// <summary>The content of a file of the member as it is after any crash.</summary>
+    /// <summary>The durable value of an epoch file; -1 if it is missing or invalid.</summary>
     public int DurableEpoch(string name) =>
         Disk.DurableContent(Path.Combine(SnapshotFiles, name)) is { } bytes
         && int.TryParse(System.Text.Encoding.ASCII.GetString(bytes), out int epoch) ? epoch : -1;
 
-    /// <summary>Whether a crash may take something of the log files away.</summary>
+    /// <summary>Whether the log files have unsynced changes.</summary>
     public bool HasPendingLog => Disk.HasPending(LogFiles);
 
     TreeSnapshot? IMemberState.TryBeginSnapshot() => Replica!.State.Tree.HasSnapshot ? null : Replica.BeginSnapshot();

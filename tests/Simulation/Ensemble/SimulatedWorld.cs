@@ -6,12 +6,12 @@ using Coordination.Simulation.Rules;
 namespace Coordination.Simulation.Ensemble;
 
 /// <summary>
-/// A whole ensemble with its clients, network, disks and clocks, in which one thing happens after the other and everything comes from a seed.
-/// Times are virtual microseconds.
+/// A simulated ensemble with its clients, network, disks and clocks. Events run one at a time, and a seed determines all of them. Times are
+/// in virtual microseconds.
 /// </summary>
 internal sealed class SimulatedWorld
 {
-    /// <summary>The wall-clock time at which it begins.</summary>
+    /// <summary>The wall-clock time at the start of a run, in Unix milliseconds.</summary>
     public const long Epoch = 1_700_000_000_000;
 
     private const long MostSteps = 20_000_000;
@@ -38,65 +38,53 @@ internal sealed class SimulatedWorld
         Faults = new Faults(this, chance.Fork());
     }
 
-    /// <summary>What was drawn.</summary>
     public RunPlan Plan { get; }
 
-    /// <summary>What chance has decided.</summary>
     public Decisions Decisions { get; }
 
-    /// <summary>The present time.</summary>
     public long Now { get; private set; }
 
-    /// <summary>What will happen.</summary>
     public EventQueue Events { get; } = new();
 
-    /// <summary>What happened last.</summary>
     public StepTrace Trace { get; } = new();
 
-    /// <summary>Marks.</summary>
     public Probes Probes { get; } = new();
 
-    /// <summary>The members that it begins with.</summary>
+    /// <summary>The initial members.</summary>
     public QuorumConfiguration Configuration { get; }
 
-    /// <summary>The servers, by number; not all of them need be members.</summary>
+    /// <summary>The servers in order of id, including non-members.</summary>
     public SimulatedServer[] Servers { get; }
 
-    /// <summary>The clients.</summary>
     public SimulatedClient[] Clients { get; }
 
-    /// <summary>Everything between servers.</summary>
     public Network Network { get; }
 
-    /// <summary>What was committed.</summary>
     public CommittedSequence Committed { get; }
 
-    /// <summary>What must hold.</summary>
+    /// <summary>The invariant checks.</summary>
     public WorldRules Rules { get; }
 
-    /// <summary>What the tree must be.</summary>
+    /// <summary>The expected state of the tree and the sessions.</summary>
     public Model Model { get; }
 
-    /// <summary>What goes wrong.</summary>
     public Faults Faults { get; }
 
-    /// <summary>Steps so far.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>Entries committed so far.</summary>
+    /// <summary>The number of entries committed so far.</summary>
     public long Commits { get; set; }
 
-    /// <summary>A number that two runs share only if the same happened in both.</summary>
+    /// <summary>A hash of all events so far, for checking that a run is deterministic.</summary>
     public ulong Hash => _hash;
 
-    /// <summary>A server as configurations name it.</summary>
+    /// <summary>The configuration entry of a server.</summary>
     public static QuorumMember MemberOf(long sid, QuorumRole role) => new(
         sid, role, [new QuorumAddress("127.0.0.1", (int)(2000 + sid), (int)(3000 + sid))], new HostPort("127.0.0.1", (int)(4000 + sid)));
 
-    /// <summary>A server by its number.</summary>
     public SimulatedServer Server(long sid) => Servers[sid - 1];
 
-    /// <summary>The server that leads, if exactly one does.</summary>
+    /// <summary>The leader; null unless exactly one server leads.</summary>
     public SimulatedServer? Leader
     {
         get
@@ -115,7 +103,7 @@ internal sealed class SimulatedWorld
         }
     }
 
-    /// <summary>The next thing happens.</summary>
+    /// <summary>Processes the next event.</summary>
     public void Step()
     {
         SimulatedEvent what = Events.Take(out long time);
@@ -146,7 +134,7 @@ internal sealed class SimulatedWorld
             Mix(((ulong)touched.Sid << 56) ^ touched.StateMark);
     }
 
-    /// <summary>Lets things happen until a time, or up to a step if that comes first.</summary>
+    /// <summary>Processes events until a time or a step count, whichever comes first.</summary>
     public void RunUntil(long time, long lastStep = long.MaxValue)
     {
         bool isOver = false;
@@ -156,11 +144,11 @@ internal sealed class SimulatedWorld
             Step();
     }
 
-    /// <summary>All servers as they are.</summary>
+    /// <summary>Describes the state of all servers and their connections.</summary>
     public string Describe() => string.Join("\n  ", Servers.Select(static server => server.ToString()))
         + "\n  " + string.Join("\n  ", Network.Wires);
 
-    /// <summary>Something goes into the number that stands for the run.</summary>
+    /// <summary>Adds a value to the run's hash.</summary>
     public void Mix(ulong value) => _hash = (System.Numerics.BitOperations.RotateLeft(_hash, 23) ^ value) * 0x9E3779B97F4A7C15;
 
     private void Happen(in SimulatedEvent what)

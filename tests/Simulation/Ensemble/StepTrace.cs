@@ -3,10 +3,9 @@ using System.Text;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>The last steps of a run, for the day on which one fails. Costs a few stores per step.</summary>
+/// <summary>A ring buffer of a run's last steps, for diagnosing a failure. It costs a few stores per step.</summary>
 internal sealed class StepTrace
 {
-    /// <summary>How many are kept.</summary>
     public const int Kept = 4096;
 
     private readonly (long Time, long Server, string What, long First, long Second, string? Detail)[] _steps =
@@ -14,10 +13,9 @@ internal sealed class StepTrace
 
     private long _count;
 
-    /// <summary>Where every step is printed as well, if anywhere.</summary>
+    /// <summary>An optional writer that receives every step.</summary>
     public TextWriter? Everything { get; set; }
 
-    /// <summary>Remembers a step.</summary>
     public void Add(long time, long server, string what, long first = 0, long second = 0, string? detail = null)
     {
         var step = (time, server, what, first, second, detail);
@@ -25,7 +23,7 @@ internal sealed class StepTrace
         Everything?.WriteLine(Text(step));
     }
 
-    /// <summary>The last steps as text, a line each.</summary>
+    /// <summary>Formats the last steps, one per line.</summary>
     public string Dump(int most = Kept)
     {
         StringBuilder text = new();

@@ -16,8 +16,8 @@ internal static class LeaderEpisodes
     };
 
     /// <summary>
-    /// Fails if an election prefers a log that ends later to the history of a later epoch. Each leader leaves entries that no other member has,
-    /// and only a bare quorum is up to elect the next one.
+    /// Fails if an election prefers a log that ends later to the history of a later epoch. Each leader leaves entries that no other member
+    /// has, and only a minimal quorum is running to elect the next one.
     /// </summary>
     public static readonly Episode Stranded = new("Leaders are cut off as soon as they lead, and each logs entries alone", Strand)
     {

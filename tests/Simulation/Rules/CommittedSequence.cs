@@ -4,27 +4,25 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>An entry that somebody has served.</summary>
-/// <param name="Zxid">Its transaction.</param>
-/// <param name="Hash">Of its bytes.</param>
-/// <param name="Digest">Of the tree behind it; null if it has none.</param>
+/// <summary>An entry that a server has served.</summary>
+/// <param name="Zxid">The zxid of the transaction.</param>
+/// <param name="Hash">The hash of the entry's bytes.</param>
+/// <param name="Digest">The tree's digest after the entry; null if unknown.</param>
 internal readonly record struct CommittedEntry(Zxid Zxid, ulong Hash, ulong? Digest);
 
 /// <summary>
-/// The one history that all servers serve prefixes of. Whoever serves an entry first, or is established as leader with it, appends it, and must
-/// be able to show a quorum of disks that have it; everybody else must serve the same.
+/// The committed history, of which every server must serve a prefix. An entry is appended when a server first serves it or becomes leader
+/// with it, and must then be durable on a quorum.
 /// </summary>
 internal sealed class CommittedSequence(SimulatedWorld world)
 {
     private readonly List<CommittedEntry> _entries = [];
 
-    /// <summary>All of it.</summary>
     public IReadOnlyList<CommittedEntry> Entries => _entries;
 
-    /// <summary>The last one.</summary>
     public Zxid Last => _entries.Count > 0 ? _entries[^1].Zxid : Zxid.Zero;
 
-    /// <summary>A server serves its tree: all of it is committed.</summary>
+    /// <summary>Checks that a server's tree contains only committed entries, and appends those that it is the first to serve.</summary>
     public void Served(SimulatedServer server)
     {
         Zxid last = server.Replica!.LastProcessed;
@@ -40,14 +38,14 @@ internal sealed class CommittedSequence(SimulatedWorld world)
         CheckDigest(server, last);
     }
 
-    /// <summary>Whether an entry has been served by anybody.</summary>
+    /// <summary>Whether any server has served an entry.</summary>
     public bool Contains(ShadowEntry entry)
     {
         int count = CountUpTo(entry.Zxid);
         return count > 0 && _entries[count - 1].Zxid == entry.Zxid && _entries[count - 1].Hash == entry.Hash;
     }
 
-    /// <summary>How many of them there are up to a zxid.</summary>
+    /// <summary>The number of entries up to and including a zxid.</summary>
     public int CountUpTo(Zxid zxid)
     {
         int low = 0;
@@ -65,7 +63,8 @@ internal sealed class CommittedSequence(SimulatedWorld world)
     }
 
     /// <summary>
-    /// A new leader has everything that was ever committed in earlier epochs. What it has beyond that is committed with it, served or not.
+    /// Checks that a new leader has every entry committed in earlier epochs. The rest of its history becomes committed too, even if it is
+    /// never served.
     /// </summary>
     public void Established(SimulatedServer leader, int epoch)
     {

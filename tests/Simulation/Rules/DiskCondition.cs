@@ -6,7 +6,7 @@ internal sealed class DiskCondition
     /// <summary>The disk was replaced by an empty one, and the member runs with <c>db.autocreate=no</c>.</summary>
     public bool IsWiped { get; set; }
 
-    /// <summary>The disk holds committed transactions that the ensemble never had or has lost. The member must stay out.</summary>
+    /// <summary>The disk holds committed transactions that the ensemble never had or has lost. The member must not join.</summary>
     public bool IsStranger { get; init; }
 
     /// <summary>A bit was flipped in a file. The member may not have noticed, because it does not read every file.</summary>

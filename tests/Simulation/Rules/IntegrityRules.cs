@@ -11,7 +11,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
     private Zxid? _identityChosenAt;
     private bool _hasHadStranger;
 
-    /// <summary>A transaction that chooses the identity of the ensemble is committed.</summary>
+    /// <summary>Checks that only one committed transaction chooses the ensemble's identity.</summary>
     public void IdentityChosen(Zxid zxid)
     {
         if (_identityChosenAt is { } earlier)
@@ -58,7 +58,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
         CheckQuarantine(server);
     }
 
-    /// <summary>A turn hands its orders to the disk.</summary>
+    /// <summary>Checks the disk commands and trace events of a loop iteration.</summary>
     public void Submitted(SimulatedServer server, ZabOutbox outbox)
     {
         DiskCondition condition = server.Condition;

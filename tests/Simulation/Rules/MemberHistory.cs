@@ -6,53 +6,52 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// Who belongs to the ensemble, from one change to the next. A change needs a quorum of the members before it and one of those behind it;
-/// everything behind it needs the new ones.
+/// The history of the membership. A reconfiguration needs a quorum of both the old and the new members. Later entries need a quorum of the
+/// new members.
 /// </summary>
 internal sealed class MemberHistory(SimulatedWorld world)
 {
-    // Every change that any log was given, committed or not.
+    // Every proposed reconfiguration, committed or not.
     private readonly SortedList<long, MemberList> _proposed = [];
     private readonly List<MemberList> _committed = [MemberList.Of(world.Configuration)];
 
-    /// <summary>The members as of the last transaction that anybody has served.</summary>
+    /// <summary>The members as of the last committed transaction.</summary>
     public MemberList Present => _committed[^1];
 
     /// <summary>The members as of a transaction.</summary>
     public MemberList At(long zxid) => _committed.FindLast(list => list.Since.Value <= zxid)!;
 
-    /// <summary>A leader has proposed something; it may be a change of members.</summary>
+    /// <summary>Records a proposal if it is a reconfiguration.</summary>
     public void Proposed(Zxid zxid, ReadOnlySpan<byte> entry)
     {
         if (Read(TransactionCodec.Read(entry)) is { } next)
             _proposed.Add(zxid.Value, next);
     }
 
-    /// <summary>A change, if an entry is one.</summary>
+    /// <summary>The member list that an entry sets; null if the entry is not a reconfiguration.</summary>
     public MemberList? ChangeAt(Zxid zxid) => _proposed.GetValueOrDefault(zxid.Value);
 
-    /// <summary>An entry is served for the first time.</summary>
+    /// <summary>Records that an entry is committed.</summary>
     public void Committed(Zxid zxid)
     {
         if (ChangeAt(zxid) is { } next)
             _committed.Add(next);
     }
 
-    /// <summary>Whether an entry is durable on all quorums that it needs, among servers that have this epoch.</summary>
-    /// <param name="server">In whose history it stands.</param>
-    /// <param name="entry">The entry.</param>
-    /// <param name="epoch">The epoch.</param>
+    /// <summary>
+    /// Whether an entry of a server's log is durable on every required quorum, counting only servers that have reached the epoch.
+    /// </summary>
     public bool IsCommittable(SimulatedServer server, ShadowEntry entry, int epoch)
     {
         MemberList before = Before(server, entry.Zxid);
         if (ChangeAt(entry.Zxid) is { } next && !IsOnQuorum(next, entry, epoch))
             return false;
 
-        // What old members have agreed on, new ones have too.
+        // An entry from before the last committed reconfiguration may be on a quorum of the current members instead.
         return IsOnQuorum(before, entry, epoch) || (before.Since < Present.Since && IsOnQuorum(Present, entry, epoch));
     }
 
-    /// <summary>Whether an entry is durable on a quorum of some members that have this epoch.</summary>
+    /// <summary>Whether an entry is durable on a quorum of the given members, counting only servers that have reached the epoch.</summary>
     public bool IsOnQuorum(MemberList members, ShadowEntry entry, int epoch)
     {
         VoterSet holders = default;

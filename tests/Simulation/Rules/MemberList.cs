@@ -3,14 +3,14 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>The members of the ensemble since a transaction, as the rules know them.</summary>
+/// <summary>A member list, as the invariant checks track it.</summary>
 internal sealed class MemberList
 {
     private readonly SortedDictionary<long, QuorumRole> _roles;
 
-    /// <param name="since">The transaction that made it so; zero for those that the ensemble began with.</param>
-    /// <param name="roles">Who they are.</param>
-    /// <param name="quorum">Who of them decides; null for a majority of equals.</param>
+    /// <param name="since">The zxid of the reconfiguration; zero for the initial members.</param>
+    /// <param name="roles">The role of each server id.</param>
+    /// <param name="quorum">The quorum rule; null for a simple majority.</param>
     public MemberList(Zxid since, IEnumerable<KeyValuePair<long, QuorumRole>> roles, Quorum? quorum = null)
     {
         Since = since;
@@ -19,30 +19,27 @@ internal sealed class MemberList
         Quorum = quorum ?? Quorum.MajorityOf(Voters);
     }
 
-    /// <summary>The transaction that made it so; zero for those that the ensemble began with.</summary>
+    /// <summary>The zxid of the reconfiguration; zero for the initial members.</summary>
     public Zxid Since { get; }
 
-    /// <summary>Who votes, ascending.</summary>
+    /// <summary>The voters' ids in ascending order.</summary>
     public long[] Voters { get; }
 
-    /// <summary>Which of them together are enough.</summary>
     public Quorum Quorum { get; }
 
-    /// <summary>Everybody with his role, ascending.</summary>
+    /// <summary>The members and their roles in order of id.</summary>
     public IReadOnlyCollection<KeyValuePair<long, QuorumRole>> Roles => _roles;
 
-    /// <summary>The members that a text of the server names.</summary>
     public static MemberList Of(QuorumConfiguration configuration) => new(
         new Zxid(configuration.Version), configuration.Members.Select(static member => KeyValuePair.Create(member.Id, member.Role)),
         Quorum.Of(configuration));
 
-    /// <summary>What a server is for; null for a stranger.</summary>
+    /// <summary>A server's role; null for a non-member.</summary>
     public QuorumRole? RoleOf(long sid) => _roles.TryGetValue(sid, out QuorumRole role) ? role : null;
 
-    /// <summary>Whether the same servers have the same roles.</summary>
     public bool HasSameMembers(MemberList other) => _roles.SequenceEqual(other._roles);
 
-    /// <summary>What a change makes of it.</summary>
+    /// <summary>The member list after a reconfiguration.</summary>
     public MemberList After(MemberChange change, Zxid zxid)
     {
         SortedDictionary<long, QuorumRole> next = change.ReplacesAll ? [] : new(_roles);
@@ -58,11 +55,11 @@ internal sealed class MemberList
         static member => member.Value == QuorumRole.Participant ? $"{member.Key}" : $"({member.Key})"));
 }
 
-/// <summary>A change of members that a client asks for.</summary>
-/// <param name="Joining">Who joins, or changes his role.</param>
-/// <param name="Leaving">Who leaves.</param>
-/// <param name="ReplacesAll">Whether those who join are to be the only members.</param>
-/// <param name="Expected">The version that it is to be made of; -1 for any.</param>
+/// <summary>A reconfiguration that a client requests.</summary>
+/// <param name="Joining">The servers that join or change their role.</param>
+/// <param name="Leaving">The servers that leave.</param>
+/// <param name="ReplacesAll">Whether the joining servers replace the whole member list.</param>
+/// <param name="Expected">The expected configuration version; -1 for any.</param>
 internal sealed record MemberChange((long Sid, QuorumRole Role)[] Joining, long[] Leaving, bool ReplacesAll, long Expected)
 {
     /// <inheritdoc/>

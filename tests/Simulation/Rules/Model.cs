@@ -6,8 +6,8 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// What the whole service must do: carries out the requests of the clients in the order in which their transactions were committed, and compares
-/// what the server made of them. Answers and trees are held against it.
+/// The reference model for responses and trees. It applies client requests in commit order and compares each result with the leader's
+/// transaction.
 /// </summary>
 internal sealed class Model(SimulatedWorld world)
 {
@@ -15,34 +15,33 @@ internal sealed class Model(SimulatedWorld world)
     private readonly Dictionary<long, ModelSession> _sessions = [];
     private readonly HashSet<long> _localSessions = [];
 
-    // Of each session, what was carried out last.
+    // The last applied request of each session.
     private readonly Dictionary<long, Request> _latest = [];
 
-    /// <summary>The znodes.</summary>
     public ModelTree Tree { get; } = new(world.Plan.Besides, world.Probes);
 
-    /// <summary>The last transaction that any client was told of.</summary>
+    /// <summary>The highest zxid that any client has seen in a response.</summary>
     public long LastTold { get; set; }
 
-    /// <summary>A client is about to send a write.</summary>
+    /// <summary>Records a write before its client sends it.</summary>
     public void Register(Request request) => _requests.Add((request.Session, request.Xid), request);
 
-    /// <summary>When a client sent a write; null if it is nobody's request.</summary>
+    /// <summary>When a client sent a write; null if no client sent it.</summary>
     public long? SentAt((long Session, int Xid) request) => _requests.GetValueOrDefault(request)?.SentAt;
 
-    /// <summary>A server has given out a session that no transaction has opened.</summary>
+    /// <summary>Records a local session, which no transaction has opened.</summary>
     public void RegisterLocal(long session) => _localSessions.Add(session);
 
-    /// <summary>A session, if it was ever opened by a transaction.</summary>
+    /// <summary>Returns a session; null if no transaction has opened it.</summary>
     public ModelSession? Session(long id) => _sessions.GetValueOrDefault(id);
 
-    /// <summary>The sessions that live, with their timeouts, ascending by number.</summary>
+    /// <summary>The open sessions and their timeouts, in order of id.</summary>
     public IEnumerable<(long Id, int Timeout)> LivingSessions => _sessions
         .Where(static session => session.Value.ClosedBy == 0)
         .OrderBy(static session => session.Key)
         .Select(static session => (session.Key, session.Value.Timeout));
 
-    /// <summary>A transaction is committed.</summary>
+    /// <summary>Applies a committed transaction.</summary>
     public void Apply(in Transaction transaction)
     {
         TransactionHeader header = transaction.Header;
@@ -50,7 +49,7 @@ internal sealed class Model(SimulatedWorld world)
         switch (transaction.Record)
         {
             case CreateSessionTransaction when _sessions.ContainsKey(header.SessionId) && _localSessions.Contains(header.SessionId):
-                // Whoever asked for it cannot know what became of that at an earlier leader.
+                // A server repeats an upgrade if it cannot know whether an earlier leader committed it.
                 world.Probes.Hit("session-upgraded-twice");
                 return;
             case CreateSessionTransaction create:
@@ -92,8 +91,8 @@ internal sealed class Model(SimulatedWorld world)
             return;
         }
 
-        // An observer master that has a leader of Apache's keeps out a session's late writes by having them fail so. A late handshake may have taken
-        // the session back, and then it is a write of where the client is now.
+        // An observer master under an Apache leader rejects a moved session's late writes with this error. A late handshake may have moved
+        // the session back, so the write can also come from the client's current server.
         if (transaction.Record is ErrorTransaction { Code: ErrorCode.BadArguments } && world.Plan.ObserverMasters && world.Plan.Kinds.Apache != 0)
         {
             Refuse(request, ErrorCode.BadArguments);
@@ -126,7 +125,7 @@ internal sealed class Model(SimulatedWorld world)
             request.PartOutcomes[i] = i == refusedPart ? request.Outcome : new Outcome(ErrorCode.RuntimeInconsistency);
     }
 
-    /// <summary>What arrives late, over a connection that its client has left, must not be carried out behind anything newer.</summary>
+    /// <summary>Checks that a late request from an abandoned connection is not applied after a newer request of its session.</summary>
     private void KeepOrder(Request request)
     {
         if (_latest.TryGetValue(request.Session, out Request? newer) && newer.Xid > request.Xid)
@@ -224,7 +223,10 @@ internal sealed class Model(SimulatedWorld world)
         request.Outcome = new Outcome(failed >= 0 ? outcomes[failed].Error : ErrorCode.Ok);
     }
 
-    /// <summary>A change of members has an outcome of its own where others are not there, or not through: of that the history knows nothing.</summary>
+    /// <summary>
+    /// The expected result of a reconfiguration. The model cannot predict errors due to unreachable members or an unfinished
+    /// reconfiguration, so it accepts those from the leader.
+    /// </summary>
     private Outcome ChangeMembers(MemberChange change, Zxid zxid, TransactionRecord record)
     {
         MemberHistory members = world.Rules.Members;
@@ -263,7 +265,7 @@ internal sealed class Model(SimulatedWorld world)
     private static MultiOperation ToPart(Request request) =>
         new(request.Code, request.Path, request.Data, Acl.Open, request.Mode, request.Version);
 
-    /// <summary>What the leader has made of a request against what had to come of it.</summary>
+    /// <summary>Compares the leader's transaction with the model's result.</summary>
     private static void Compare(Request request, TransactionRecord record)
     {
         ErrorCode made = record switch
@@ -280,17 +282,15 @@ internal sealed class Model(SimulatedWorld world)
     }
 }
 
-/// <summary>A session as the history knows it.</summary>
-/// <param name="openedBy">The transaction that opened it.</param>
-/// <param name="timeout">Milliseconds.</param>
+/// <summary>A session in the model.</summary>
 internal sealed class ModelSession(long openedBy, int timeout)
 {
-    /// <summary>The transaction that opened it.</summary>
+    /// <summary>The zxid that opened the session.</summary>
     public long OpenedBy { get; } = openedBy;
 
-    /// <summary>Milliseconds.</summary>
+    /// <summary>In milliseconds.</summary>
     public int Timeout { get; } = timeout;
 
-    /// <summary>The transaction that ended it; 0 while it lives.</summary>
+    /// <summary>The zxid that closed the session; 0 while it is open.</summary>
     public long ClosedBy { get; set; }
 }

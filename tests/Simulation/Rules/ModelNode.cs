@@ -13,20 +13,20 @@ internal enum NodeChange
     ChildrenChanged = 8,
 }
 
-/// <summary>Who was told of what a transaction did to a znode.</summary>
+/// <summary>Whether watchers are notified of a transaction's changes to a znode.</summary>
 internal enum Visibility
 {
-    /// <summary>Whoever watched.</summary>
+    /// <summary>All watchers are notified.</summary>
     Open,
 
-    /// <summary>Nobody: nobody might read it.</summary>
+    /// <summary>No watcher is notified, because the ACL denies reads.</summary>
     Hidden,
 
-    /// <summary>It did several things, and not all of them could be seen.</summary>
+    /// <summary>The transaction made several changes, and only some were visible.</summary>
     Partly,
 }
 
-/// <summary>A znode of the model as of a transaction.</summary>
+/// <summary>The state of a znode in the model after a transaction.</summary>
 internal sealed record ModelNode
 {
     /// <summary>A znode that does not exist.</summary>
@@ -34,28 +34,26 @@ internal sealed record ModelNode
 
     private static readonly Acl[] Hidden = [new(Permissions.All & ~Permissions.Read, "world", "anyone")];
 
-    /// <summary>The transaction that made it so.</summary>
+    /// <summary>The transaction that produced this state.</summary>
     public long Zxid { get; init; }
 
-    /// <summary>What that did.</summary>
+    /// <summary>What that transaction changed.</summary>
     public NodeChange Change { get; init; }
 
-    /// <summary>How many things it did.</summary>
+    /// <summary>How many times that transaction changed the znode.</summary>
     public int Times { get; init; } = 1;
 
-    /// <summary>Whether nobody may read it; of one that was deleted, whether nobody might.</summary>
+    /// <summary>Whether the ACL denies reads. A deleted znode keeps its last value.</summary>
     public bool IsHidden { get; init; }
 
-    /// <summary>Who was told of <see cref="Change"/>.</summary>
+    /// <summary>Whether watchers are notified of <see cref="Change"/>.</summary>
     public Visibility Visibility { get; init; }
 
-    /// <summary>Whether there is one.</summary>
     public bool Exists { get; init; }
 
-    /// <summary>Its data.</summary>
     public byte[]? Data { get; init; }
 
-    /// <summary>Its stat, but for data length, children and their version.</summary>
+    /// <summary>The stat without data length, child count and child version.</summary>
     public ZnodeStat Stat { get; init; }
 
     /// <summary>How many children were ever created.</summary>
@@ -64,10 +62,10 @@ internal sealed record ModelNode
     /// <summary>Its children's names, in ascending order.</summary>
     public string[] Children { get; init; } = [];
 
-    /// <summary>A container, or one with a time to live: may go by itself.</summary>
+    /// <summary>Whether this is a container or TTL znode, which the server may delete.</summary>
     public bool MayGo { get; init; }
 
-    /// <summary>The access list of a znode that nobody may read, or of any other.</summary>
+    /// <summary>The ACL of a hidden or a readable znode.</summary>
     public static IReadOnlyList<Acl> AccessListOf(bool isHidden) => isHidden ? Hidden : Acl.Open;
 
     /// <summary>The stat as clients see it.</summary>
@@ -79,12 +77,11 @@ internal sealed record ModelNode
     };
 }
 
-/// <summary>All states of a znode.</summary>
+/// <summary>All states of one znode, in zxid order.</summary>
 internal sealed class ModelHistory
 {
     private readonly List<ModelNode> _states = [];
 
-    /// <summary>The present one.</summary>
     public ModelNode Present => _states.Count > 0 ? _states[^1] : ModelNode.Absent;
 
     /// <summary>The state after a transaction.</summary>
@@ -94,7 +91,7 @@ internal sealed class ModelHistory
         return count > 0 ? _states[count - 1] : ModelNode.Absent;
     }
 
-    /// <summary>The first transaction behind one that did one of these things; 0 if none did.</summary>
+    /// <summary>The first transaction after a zxid that made one of these changes; 0 if there is none.</summary>
     public long FirstAfter(long zxid, NodeChange changes)
     {
         for (int i = CountUpTo(zxid); i < _states.Count; i++)
@@ -106,14 +103,14 @@ internal sealed class ModelHistory
         return 0;
     }
 
-    /// <summary>The transactions behind one that changed it.</summary>
+    /// <summary>The transactions after a zxid that changed the znode.</summary>
     public IEnumerable<long> ChangesAfter(long zxid) => _states.Skip(CountUpTo(zxid)).Select(static state => state.Zxid);
 
-    /// <summary>What a transaction did to it.</summary>
+    /// <summary>The changes that a transaction made to the znode.</summary>
     public NodeChange ChangeAt(long zxid) => At(zxid) is { } state && state.Zxid == zxid ? state.Change : NodeChange.None;
 
-    /// <summary>Becomes something else by a transaction. Several changes by one are one.</summary>
-    /// <returns>What it was as of this transaction, for <see cref="Undo"/>; null if it had no state of it.</returns>
+    /// <summary>Records a new state. Several changes by one transaction merge into one state.</summary>
+    /// <returns>The replaced state of the same transaction, for <see cref="Undo"/>; null if there was none.</returns>
     public ModelNode? Set(ModelNode state)
     {
         Visibility visibility = state.IsHidden ? Visibility.Hidden : Visibility.Open;
@@ -133,7 +130,7 @@ internal sealed class ModelHistory
         return null;
     }
 
-    /// <summary>Takes the last change back.</summary>
+    /// <summary>Reverts the last change.</summary>
     public void Undo(ModelNode? replaced)
     {
         if (replaced is null)
@@ -144,7 +141,7 @@ internal sealed class ModelHistory
 
     private int CountUpTo(long zxid)
     {
-        // Mostly the end is asked for.
+        // Search backwards, because most queries are for recent zxids.
         int count = _states.Count;
         while (count > 0 && _states[count - 1].Zxid > zxid)
             count--;

@@ -6,12 +6,11 @@ using Coordination.Server.Operations;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// Quotas on the subtrees right below the root, as clients of runs put them there: what each subtree takes up, what its znode has to say of that,
-/// and which writes may be refused. A leader goes by the tree that it had when it judged a write, some transactions ago perhaps.
+/// Models quotas on top-level subtrees: their usage, the content of the usage znodes, and which writes may be rejected. A leader validates
+/// a write against its applied tree, which may be several transactions old.
 /// </summary>
 internal sealed class ModelQuotas(ModelTree tree, Probes probes)
 {
-    /// <summary>Where the znodes of quotas stand.</summary>
     public const string Root = "/zookeeper/quota";
 
     private const string UsageName = "/zookeeper_stats";
@@ -25,20 +24,17 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     /// <summary>The znode with the limits of a subtree.</summary>
     public static string LimitsOf(string subtree) => $"{Root}{subtree}/zookeeper_limits";
 
-    /// <summary>The znode that says what a subtree takes up.</summary>
+    /// <summary>The znode with the usage of a subtree.</summary>
     public static string UsageOf(string subtree) => Root + subtree + UsageName;
 
-    /// <summary>Limits as a client writes them.</summary>
+    /// <summary>Formats limits as a client writes them.</summary>
     public static byte[] ToText(int count, int bytes) =>
         Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"count=-1,bytes=-1=;byteHardLimit={bytes};countHardLimit={count}"));
 
-    /// <summary>A leader proposes something, and its tree was at a transaction, or later, when it judged that.</summary>
+    /// <summary>Records the oldest tree state against which the leader may have validated a proposal.</summary>
     public void Judged(long zxid, long at) => _judgedAt[zxid] = at;
 
-    /// <summary>A znode is, or is no more, what it was.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="state">What it was or is.</param>
-    /// <param name="sign">1 for what it is, -1 for what it was.</param>
+    /// <summary>Adds a znode's state to the usage (sign 1) or subtracts it (sign -1).</summary>
     public void Count(string path, ModelNode state, int sign)
     {
         if (!state.Exists)
@@ -59,7 +55,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         }
     }
 
-    /// <summary>A request is about to be carried out, and this is what the leader has made of it.</summary>
+    /// <summary>Prepares to apply a request, and notes which operation the leader rejected for a quota.</summary>
     public void Begin(long zxid, TransactionRecord record)
     {
         _judgedAt.Remove(zxid, out _from);
@@ -67,11 +63,10 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         _refused = parts.ToList().FindIndex(static part => part is ErrorTransaction { Code: ErrorCode.QuotaExceeded });
     }
 
-    /// <summary>Whether a write is refused. Where the leader may have seen it one way or the other, it is as the leader says.</summary>
-    /// <param name="part">Which part of the request it is.</param>
-    /// <param name="path">The znode.</param>
-    /// <param name="count">Znodes that it adds.</param>
-    /// <param name="bytes">Bytes that it adds.</param>
+    /// <summary>
+    /// Whether a write that adds znodes and bytes exceeds a quota. If that depends on which tree state the leader saw, the leader's
+    /// decision is accepted.
+    /// </summary>
     public bool Refuses(int part, string path, int count, int bytes)
     {
         if (path.StartsWith(Root, StringComparison.Ordinal))
@@ -95,7 +90,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         return true;
     }
 
-    /// <summary>A transaction has been carried out: what the znodes of usage say follows.</summary>
+    /// <summary>Updates the usage znodes after a transaction.</summary>
     public void Follow(long zxid)
     {
         foreach (string subtree in _followed.ToArray())
@@ -119,7 +114,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         return (count == 0 || used[0] + count <= most[^1]) && (bytes == 0 || used[1] + bytes <= most[^2]);
     }
 
-    /// <summary>The numbers of a text, in their order.</summary>
+    /// <summary>Parses the numbers in a quota znode's data, in order.</summary>
     private static long[] Read(ModelNode node)
     {
         string[] pairs = Encoding.ASCII.GetString(node.Data!).Split(',', ';');

@@ -6,8 +6,7 @@ using Coordination.Simulation.Clients;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// What a tree must do, written down once more in the plainest way: every znode with all its states. Changes of one transaction can be taken
-/// back together.
+/// A deliberately simple reference implementation of the tree. It keeps every state of every znode, and can roll back a transaction.
 /// </summary>
 internal sealed class ModelTree
 {
@@ -19,8 +18,6 @@ internal sealed class ModelTree
     private readonly int _maxEphemeralBytes;
     private readonly Probes _probes;
 
-    /// <param name="besides">What the run has that others have not.</param>
-    /// <param name="probes">Marks.</param>
     public ModelTree(Oddities besides, Probes probes)
     {
         History("/").Set(ModelNode.Absent with { Exists = true });
@@ -32,7 +29,7 @@ internal sealed class ModelTree
         Quotas = new ModelQuotas(this, probes);
     }
 
-    /// <summary>Quotas, where there may be any.</summary>
+    /// <summary>The quota model; null if the run has no quotas.</summary>
     public ModelQuotas? Quotas { get; }
 
     /// <summary>The memory of the znodes that clients have created, without their ACLs.</summary>
@@ -49,7 +46,7 @@ internal sealed class ModelTree
         return history;
     }
 
-    /// <summary>What happened behind one transaction up to another.</summary>
+    /// <summary>The changes after one zxid, up to and including another.</summary>
     public IEnumerable<(long Zxid, string Path, NodeChange Change)> ChangesBetween(long after, long upTo)
     {
         int at = _changes.Count;
@@ -59,10 +56,10 @@ internal sealed class ModelTree
             yield return _changes[at];
     }
 
-    /// <summary>A transaction is carried out: nothing of it is certain yet.</summary>
+    /// <summary>Begins a transaction.</summary>
     public void Begin() => _undo.Clear();
 
-    /// <summary>It changes nothing after all.</summary>
+    /// <summary>Reverts the changes since <see cref="Begin"/>.</summary>
     public void RollBack()
     {
         while (_undo.TryPop(out (string Path, ModelNode? Replaced) change))
@@ -75,10 +72,8 @@ internal sealed class ModelTree
         }
     }
 
-    /// <summary>The ephemerals of a session.</summary>
     public string[] EphemeralsOf(long session) => _ephemerals.TryGetValue(session, out SortedSet<string>? paths) ? [.. paths] : [];
 
-    /// <summary>Creates.</summary>
     public Outcome Create(long zxid, long time, long session, string path, byte[]? data, CreateMode mode, int part)
     {
         string parentPath = ParentOf(path);
@@ -112,7 +107,6 @@ internal sealed class ModelTree
         return new Outcome(ErrorCode.Ok, path, created.WireStat);
     }
 
-    /// <summary>Deletes.</summary>
     public Outcome Delete(long zxid, string path, int version)
     {
         ModelNode node = History(path).Present;
@@ -131,7 +125,6 @@ internal sealed class ModelTree
         return new Outcome(ErrorCode.Ok);
     }
 
-    /// <summary>Replaces data.</summary>
     public Outcome SetData(long zxid, long time, string path, byte[]? data, int version, int part)
     {
         ModelNode node = History(path).Present;
@@ -153,7 +146,6 @@ internal sealed class ModelTree
         return new Outcome(ErrorCode.Ok, null, changed.WireStat);
     }
 
-    /// <summary>Replaces the access list.</summary>
     public Outcome SetAcl(long zxid, string path, int version, bool hides)
     {
         ModelNode node = History(path).Present;
@@ -173,11 +165,10 @@ internal sealed class ModelTree
         return new Outcome(ErrorCode.Ok, null, changed.WireStat);
     }
 
-    /// <summary>Replaces data that servers keep up themselves: no version and no time moves, and nobody is told.</summary>
+    /// <summary>Replaces data that the server maintains. The version and time do not change, and no watch fires.</summary>
     public void Overwrite(long zxid, string path, byte[] data) =>
         Set(path, History(path).Present with { Zxid = zxid, Change = NodeChange.None, Data = data });
 
-    /// <summary>Compares the version.</summary>
     public Outcome Check(string path, int version)
     {
         ModelNode node = History(path).Present;
@@ -188,7 +179,6 @@ internal sealed class ModelTree
         return new Outcome(version != -1 && version != node.Stat.Version ? ErrorCode.BadVersion : ErrorCode.Ok);
     }
 
-    /// <summary>The path before the last slash.</summary>
     public static string ParentOf(string path) => path.LastIndexOf('/') is > 0 and var slash ? path[..slash] : "/";
 
     private static long MemoryOf(string path, ModelNode state) => state.Exists ? DataTree.MemoryOf(path, state.Data?.Length ?? 0) : 0;
@@ -224,10 +214,12 @@ internal sealed class ModelTree
         Index(path, state);
     }
 
-    /// <summary>The end of a session lists what it owned, each path with its length, and everybody must be able to read that.</summary>
+    /// <summary>
+    /// Whether the session's close transaction, which lists each ephemeral path with its length, stays within the size limit.
+    /// </summary>
     private bool HasRoomInItsEnd(long session, string path)
     {
-        // Nobody comes near what servers allow by themselves.
+        // No run comes near the default limit, so skip the sum.
         if (_maxEphemeralBytes == Oddities.None.MaxEphemeralBytes
             || EphemeralsOf(session).Append(path).Sum(static owned => sizeof(int) + owned.Length) <= _maxEphemeralBytes)
             return true;

@@ -5,21 +5,21 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>Every entry that was ever proposed: each by one leader, once, and never another one under its number.</summary>
+/// <summary>Every proposed entry. Checks that each zxid is proposed once, by one leader, and always has the same content.</summary>
 internal sealed class Proposals
 {
-    // Behind session, number of the request, zxid and time.
+    // The type follows the session id, xid, zxid and time.
     private const int TypeOffset = 8 + 4 + 8 + 8;
 
     private readonly Dictionary<long, (ulong Hash, byte[]? Bytes)> _known = [];
 
-    /// <summary>The highest number that was ever given.</summary>
+    /// <summary>The highest proposed zxid.</summary>
     public Zxid Last { get; private set; }
 
     /// <summary>Records an entry that was on a disk before the run.</summary>
     public void Preload(Zxid zxid, byte[] bytes) => _known[zxid.Value] = (ShadowLog.HashOf(bytes), bytes);
 
-    /// <summary>An entry is handed to the log of a server.</summary>
+    /// <summary>Checks an entry that a server submits to its log.</summary>
     public void Logged(SimulatedServer server, Zxid zxid, ulong hash, ReadOnlySpan<byte> bytes)
     {
         if (_known.TryGetValue(zxid.Value, out (ulong Hash, byte[]? Bytes) known))
@@ -32,14 +32,14 @@ internal sealed class Proposals
         PeerStatus status = server.Replica!.Status;
         int type = BinaryPrimitives.ReadInt32BigEndian(bytes[TypeOffset..]);
 
-        // Or was until a moment ago, in the same turn.
+        // The leader may have stepped down later in the same iteration.
         bool isPrimary = (status is { State: PeerState.Leading, IsEstablished: true } && status.Epoch == zxid.Epoch) || server.Record.LedEpoch == zxid.Epoch;
         if (!isPrimary && !IsForApache(server, zxid, type))
             throw new ViolationException("Z7", $"{server} logs {zxid}, which no leader has proposed");
 
         if (isPrimary && zxid.Epoch > server.Record.ProposedEpoch)
         {
-            // Primary integrity: whoever begins to propose has delivered everything from before.
+            // Primary integrity: a leader delivers all entries of earlier epochs before its first proposal.
             Zxid before = server.Shadow.LastBefore(zxid.Epoch);
             if (server.Replica.LastProcessed < before)
                 throw new ViolationException("Z9", $"{server} proposes {zxid} and has not delivered {before}");
@@ -58,8 +58,8 @@ internal sealed class Proposals
     }
 
     /// <summary>
-    /// One of Apache's servers that has to cut its log must be given a history that ends beyond it. So whoever has the epoch on its disk may propose an
-    /// entry that changes nothing, before it is established.
+    /// An Apache server that must truncate its log needs a history that ends after its own. A leader whose epoch is durable may therefore
+    /// propose a no-op entry before it is established.
     /// </summary>
     private static bool IsForApache(SimulatedServer server, Zxid zxid, int type)
     {
@@ -69,7 +69,7 @@ internal sealed class Proposals
         return true;
     }
 
-    /// <summary>The bytes of an entry, once, when it is served for the first time.</summary>
+    /// <summary>Returns an entry's bytes when it is first committed, and releases them.</summary>
     public byte[] Take(Zxid zxid)
     {
         (ulong hash, byte[]? bytes) = _known[zxid.Value];

@@ -2,59 +2,58 @@ using Coordination.Protocol;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>What the rules remember of a server from one step to the next.</summary>
+/// <summary>The state that the invariant checks keep for a server between steps.</summary>
 internal sealed class ServerRecord
 {
-    /// <summary>The epochs that are durable, as they were last seen.</summary>
+    /// <summary>The durable accepted epoch at the last check.</summary>
     public int AcceptedEpoch { get; set; }
 
-    /// <summary>As <see cref="AcceptedEpoch"/>.</summary>
+    /// <summary>The durable current epoch at the last check.</summary>
     public int CurrentEpoch { get; set; }
 
-    /// <summary>The epoch promised last.</summary>
+    /// <summary>The last epoch that the server promised.</summary>
     public int Promised { get; set; }
 
-    /// <summary>How many of the committed entries are in the tree that is served; -1 while nobody is served.</summary>
+    /// <summary>The number of committed entries in the served tree; -1 until the server serves that tree.</summary>
     public int Applied { get; set; } = -1;
 
-    /// <summary>The epoch in which it was seen to lead last.</summary>
+    /// <summary>The last epoch that the server led.</summary>
     public int LedEpoch { get; set; }
 
-    /// <summary>When it began to lead, microseconds.</summary>
+    /// <summary>When the server became leader, in microseconds.</summary>
     public long LeadsSince { get; set; }
 
-    /// <summary>The last epoch of which it proposed something.</summary>
+    /// <summary>The last epoch in which the server proposed an entry.</summary>
     public int ProposedEpoch { get; set; }
 
-    /// <summary>The last transaction in its tree when its present turn began.</summary>
+    /// <summary>The last zxid in its tree at the start of the current iteration.</summary>
     public long TreeBefore { get; set; }
 
-    /// <summary>How often it has begun to look for a leader since everything healed, but for its starts.</summary>
+    /// <summary>How many elections the server has entered since the run healed, not counting restarts.</summary>
     public int Searches { get; set; }
 
-    /// <summary>The server is down.</summary>
     public void Stopped() => Applied = -1;
 }
 
-/// <summary>What the rules remember of what was said on a connection between servers.</summary>
+/// <summary>The state that the invariant checks keep for a quorum connection.</summary>
 internal sealed class SentPackets
 {
-    /// <summary>The epoch that the leader has named.</summary>
+    /// <summary>The epoch that the leader proposed.</summary>
     public int Epoch { get; set; }
 
-    /// <summary>The end of the learner's history, as it said.</summary>
+    /// <summary>The last zxid that the learner reported.</summary>
     public Zxid LearnerLast { get; set; }
 
-    /// <summary>The last entry that was given to the learner.</summary>
+    /// <summary>The last zxid sent to the learner.</summary>
     public Zxid Given { get; set; }
 
-    /// <summary>Where the learner was told to cut its log; null if it was not.</summary>
+    /// <summary>The zxid in TRUNC; null if none was sent.</summary>
     public Zxid? CutAt { get; set; }
 
-    /// <summary>The entry that NEWLEADER stood behind.</summary>
+    /// <summary>The last zxid sent before NEWLEADER.</summary>
     public Zxid History { get; set; }
 
-    /// <summary>Given and not committed.</summary>
+    /// <summary>Proposals that were sent but not committed.</summary>
     public Queue<Zxid> Open { get; } = new();
 
     /// <summary>Whether NEWLEADER was sent.</summary>
@@ -63,6 +62,6 @@ internal sealed class SentPackets
     /// <summary>Whether the learner has acknowledged the history.</summary>
     public bool IsHistoryAcknowledged { get; set; }
 
-    /// <summary>Whether a snapshot is being sent, so that what follows is no packet.</summary>
+    /// <summary>Whether a snapshot is being sent, in which case the bytes are not packets.</summary>
     public bool IsInSnapshot { get; set; }
 }

@@ -4,43 +4,41 @@ using Coordination.Protocol;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>An entry of a log as the rules remember it.</summary>
-/// <param name="Zxid">Its transaction.</param>
-/// <param name="Hash">Of its bytes.</param>
+/// <summary>The zxid and content hash of a log entry.</summary>
 internal readonly record struct ShadowEntry(Zxid Zxid, ulong Hash);
 
 /// <summary>
-/// What a server has handed to its log, and how much of that is durable: kept beside the server, so that it can be asked about what no server
-/// would tell. What a snapshot from a leader stands for is known by its zxid only.
+/// An independent record of the entries that a server has submitted to its log, and of how many are durable. The invariant checks use it
+/// instead of trusting the server. Entries that a snapshot covers are known only by the snapshot's zxid.
 /// </summary>
 internal sealed class ShadowLog
 {
     private readonly List<ShadowEntry> _entries = [];
 
-    /// <summary>What a snapshot stands for; nothing before it is here.</summary>
+    /// <summary>The zxid of the snapshot that precedes the entries.</summary>
     public Zxid Base { get; private set; }
 
     /// <summary>How many entries are durable.</summary>
     public int DurableCount { get; private set; }
 
-    /// <summary>The cut that is on its way to the disk.</summary>
+    /// <summary>The zxid of the truncation in flight.</summary>
     public Zxid? Cutting { get; set; }
 
-    /// <summary>The snapshot that is on its way to the disk.</summary>
+    /// <summary>The zxid of the snapshot installation in flight.</summary>
     public Zxid? Installing { get; private set; }
 
     private (Zxid Base, List<ShadowEntry> Entries) Installed { get; set; }
 
-    /// <summary>The entries behind <see cref="Base"/>.</summary>
+    /// <summary>The entries after <see cref="Base"/>.</summary>
     public IReadOnlyList<ShadowEntry> Entries => _entries;
 
-    /// <summary>The last entry handed to the disk.</summary>
+    /// <summary>The last entry submitted to the disk.</summary>
     public Zxid Last => _entries.Count > 0 ? _entries[^1].Zxid : Base;
 
     /// <summary>The last entry that is durable.</summary>
     public Zxid Durable => DurableCount > 0 ? _entries[DurableCount - 1].Zxid : Base;
 
-    /// <summary>The same for a copy of the disk, which has everything, and all of it durably.</summary>
+    /// <summary>Copies the log for a disk copy, in which all entries are durable.</summary>
     public ShadowLog Copy()
     {
         ShadowLog copy = new() { Base = Base, DurableCount = _entries.Count };
@@ -48,7 +46,6 @@ internal sealed class ShadowLog
         return copy;
     }
 
-    /// <summary>A number that differs where bytes differ.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> bytes)
     {
         ulong hash = (ulong)bytes.Length * 0x9E3779B97F4A7C15;
@@ -63,13 +60,12 @@ internal sealed class ShadowLog
         return hash ^ (hash >> 32);
     }
 
-    /// <summary>An entry was handed to the disk.</summary>
     public void Add(ShadowEntry entry) => _entries.Add(entry);
 
-    /// <summary>Everything up to an entry is durable.</summary>
+    /// <summary>Marks all entries up to a zxid as durable.</summary>
     public void Persist(Zxid zxid) => DurableCount = Math.Max(DurableCount, CountUpTo(zxid));
 
-    /// <summary>The number of the first entry behind a zxid.</summary>
+    /// <summary>The number of entries up to and including a zxid.</summary>
     public int CountUpTo(Zxid zxid)
     {
         int low = 0;
@@ -93,7 +89,7 @@ internal sealed class ShadowLog
         return count > 0 ? _entries[count - 1].Zxid : Base;
     }
 
-    /// <summary>Whether an entry is durable here; of what a snapshot stands for, everything is.</summary>
+    /// <summary>Whether an entry is durable. All entries that the snapshot covers count as durable.</summary>
     public bool IsDurable(Zxid zxid, ulong hash)
     {
         if (zxid <= Base)
@@ -102,7 +98,7 @@ internal sealed class ShadowLog
         return index >= 0 && index < DurableCount && _entries[index].Zxid == zxid && _entries[index].Hash == hash;
     }
 
-    /// <summary>Whether the history up to a zxid, which is an entry of it, is durable here.</summary>
+    /// <summary>Whether the log contains a zxid and is durable up to it.</summary>
     public bool IsDurableUpTo(Zxid zxid)
     {
         if (zxid <= Base)
@@ -111,7 +107,7 @@ internal sealed class ShadowLog
         return index >= 0 && index < DurableCount && _entries[index].Zxid == zxid;
     }
 
-    /// <summary>The log ends here now.</summary>
+    /// <summary>Removes the entries after a zxid.</summary>
     public void Truncate(Zxid last)
     {
         int count = CountUpTo(last);
@@ -128,16 +124,16 @@ internal sealed class ShadowLog
         Installing = Cutting = null;
     }
 
-    /// <summary>A snapshot is on its way to the disk.</summary>
-    /// <param name="last">What it is the state after.</param>
-    /// <param name="source">A log that leads there, if any is known: then this one leads there too.</param>
+    /// <summary>Records that a snapshot installation has started.</summary>
+    /// <param name="last">The zxid of the snapshot.</param>
+    /// <param name="source">Another server's log that contains this zxid, if any. Its entries replace those of this log.</param>
     public void BeginInstallation(Zxid last, ShadowLog? source)
     {
         Installing = last;
         Installed = source is null ? (last, []) : (source.Base, source._entries[..source.CountUpTo(last)]);
     }
 
-    /// <summary>The snapshot has taken the place of everything.</summary>
+    /// <summary>Completes the installation, which replaces the whole log.</summary>
     public void Install()
     {
         _entries.Clear();
@@ -148,13 +144,12 @@ internal sealed class ShadowLog
     }
 
     /// <summary>
-    /// A server has started and found this on its disk: it must be what was handed to the disk, up to somewhere not before what was durable.
+    /// Checks the history that a server has recovered: it must be a prefix of the submitted entries that includes all durable ones.
     /// </summary>
-    /// <param name="found">What it found.</param>
-    /// <returns>What is wrong with it, or null.</returns>
+    /// <returns>A description of the violation, or null.</returns>
     public string? Resolve(Recovered found)
     {
-        // A snapshot of before the end of the log may come too, where the leader has not committed that end: then the log is gone with it.
+        // The snapshot may be older than the end of the log if the leader has not committed that end. It still replaces the log.
         if (Installing is { } installed && found.Snapshot == installed && found.Entries.Count == 0
             && (installed < Durable || !(installed == Base || Knows(installed))))
         {
@@ -186,15 +181,13 @@ internal sealed class ShadowLog
 
     public override string ToString() => $"{Base}+{_entries.Count} to {Last}, durable to {Durable}";
 
-    /// <summary>Whether an entry is here, durable or not.</summary>
+    /// <summary>Whether the log contains an entry, durable or not.</summary>
     public bool Knows(Zxid zxid)
     {
         int index = CountUpTo(zxid) - 1;
         return index >= 0 && _entries[index].Zxid == zxid;
     }
 
-    /// <summary>What a start found.</summary>
-    /// <param name="Snapshot">The snapshot it begins with.</param>
-    /// <param name="Entries">The log behind it.</param>
+    /// <summary>The snapshot's zxid and the later log entries that a server has recovered.</summary>
     internal sealed record Recovered(Zxid Snapshot, List<ShadowEntry> Entries);
 }

@@ -4,20 +4,18 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>What a server has against the model, znode by znode and session by session, when both are at the same transaction.</summary>
+/// <summary>Compares a server's znodes and sessions with the model. Both must be at the same zxid.</summary>
 internal static class TreeComparison
 {
-    // The root, and those that every tree begins with.
+    // The root and the system znodes.
     private static readonly string[] Given = ["", "/zookeeper", "/zookeeper/quota", "/zookeeper/config"];
 
-    /// <summary>Compares.</summary>
     public static void Run(SimulatedServer server, Model model)
     {
         CompareZnodes(server, model);
         CompareSessions(server, model);
     }
 
-    /// <summary>Compares the znodes only.</summary>
     public static void CompareZnodes(SimulatedServer server, Model model)
     {
         DataTree tree = server.Replica!.State.Tree;

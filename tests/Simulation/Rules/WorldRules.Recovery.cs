@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Simulation.Rules;
 
-/// <content>How the service comes back once nothing goes wrong any more.</content>
+/// <content>Measures recovery after the run heals.</content>
 internal sealed partial class WorldRules
 {
     private long _healedAt;
@@ -10,16 +10,16 @@ internal sealed partial class WorldRules
     private bool _isBack = true;
 
     /// <summary>
-    /// Microseconds from the healing to the first commit, where that took a new leader: what it is established with is committed. Null where the
-    /// one from before went on: then it is the clients who say when there is something to commit.
+    /// Microseconds from healing until a new leader is established, which commits its history. Null if the previous leader continued,
+    /// because the time of its next commit depends on the clients.
     /// </summary>
     public long? Outage { get; private set; }
 
-    /// <summary>How often the most restless server has given up what it was since the healing, to look for a leader.</summary>
+    /// <summary>The highest number of elections that one server has entered since the run healed.</summary>
     public int Searches => world.Servers.Max(static server => server.Record.Searches);
 
-    /// <summary>Nothing goes wrong any more.</summary>
-    /// <param name="at">When the last server goes on that stands still.</param>
+    /// <summary>Records that all faults have healed.</summary>
+    /// <param name="at">The time at which the last paused server resumes.</param>
     public void Healed(long at)
     {
         _healedAt = at;
@@ -27,7 +27,7 @@ internal sealed partial class WorldRules
         _isBack = false;
     }
 
-    /// <summary>An entry is committed. What was proposed before the healing may be the word of a leader that is gone.</summary>
+    /// <summary>Records a commit. A proposal from before healing does not show recovery, because its leader may have stopped.</summary>
     public void Committed(Zxid zxid) => _isBack |= zxid > _proposedBefore;
 
     private void EndOutage()

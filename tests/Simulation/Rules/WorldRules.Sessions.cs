@@ -3,7 +3,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <content>When sessions may end.</content>
+/// <content>Checks that sessions do not expire early.</content>
 internal sealed partial class WorldRules
 {
     private readonly Dictionary<long, (int Epoch, long At)> _touched = [];
@@ -11,11 +11,12 @@ internal sealed partial class WorldRules
 
     private readonly HashSet<long> _isClosing = [];
 
-    /// <summary>Whether some leader has wanted to end a session.</summary>
+    /// <summary>Whether any leader has proposed to close a session.</summary>
     public bool IsClosing(long session) => _isClosing.Contains(session);
 
     /// <summary>
-    /// A leader proposes something of a session: it has heard of it, not before that was sent. It may have waited here for long behind other requests.
+    /// Records a proposal as activity of its session. The activity is dated to when the client sent the request, because the request may
+    /// have been queued at the leader for a long time.
     /// </summary>
     public void Proposed(SimulatedServer leader, Zxid zxid, (long Session, int Xid) request, bool isClose)
     {
@@ -34,8 +35,7 @@ internal sealed partial class WorldRules
     }
 
     /// <summary>
-    /// A session has ended without its client's wish: then the leader had not heard of it for its timeout, as far as can be said from outside,
-    /// by its own clock and since it leads.
+    /// Checks that an expired session was silent for its whole timeout since the leader took over, allowing for clock drift.
     /// </summary>
     public void Expired(Zxid zxid, long session, ModelSession known)
     {

@@ -6,14 +6,14 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <content>What servers say to each other.</content>
+/// <content>Checks the packets between servers.</content>
 internal sealed partial class WorldRules
 {
     private readonly HashSet<(long Sid, Zxid Last, long Epoch)> _candidacies = [];
 
     /// <summary>
-    /// A vote leaves a server. Whoever stands for election tells what its disk has. Others repeat that, and it may hear it from them after a start,
-    /// when its log has been cut meanwhile: so it counts when it is said first.
+    /// Checks that a candidate's vote matches its disk. Only the first vote is checked: other servers repeat it, and the candidate may
+    /// receive it back after its log was truncated.
     /// </summary>
     public void VoteSent(SimulatedServer server, in ElectionNotification vote)
     {
@@ -28,17 +28,17 @@ internal sealed partial class WorldRules
         }
     }
 
-    /// <summary>What a server may say that it has: a history that it may have lost counts for nothing, not for an empty one.</summary>
+    /// <summary>The zxid that a server may report. A possibly lost history is untrusted, which differs from an empty one.</summary>
     private static Zxid MayTell(SimulatedServer server) => server.HasLostData ? Vote.Untrusted : server.Shadow.Durable;
 
-    /// <summary>A packet has arrived.</summary>
+    /// <summary>Adds a received packet to the trace.</summary>
     public void PacketReceived(SimulatedServer server, in QuorumPacketView packet)
     {
         if (packet.Type != QuorumPacketType.Ping)
             world.Trace.Add(world.Now, server.Sid, "receives", packet.Zxid.Value, 0, Name(packet.Type));
     }
 
-    /// <summary>Whole packets leave a server.</summary>
+    /// <summary>Checks the complete packets that a server sends.</summary>
     public void PacketsSent(SimulatedServer server, PeerEnd end)
     {
         ReadOnlySpan<byte> rest = end.Link.Output.WrittenSpan;
@@ -51,7 +51,7 @@ internal sealed partial class WorldRules
         }
     }
 
-    /// <summary>Part of a transfer leaves a server: packets, or SNAP and behind it the bytes of a snapshot.</summary>
+    /// <summary>Checks part of a transfer: either packets, or SNAP followed by the snapshot's bytes.</summary>
     public void TransferSent(SimulatedServer server, PeerEnd end)
     {
         if (end.Transfer is HistoryPiece)

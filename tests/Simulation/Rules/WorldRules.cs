@@ -7,18 +7,16 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// What may never be otherwise, checked after every step from outside: on disks, in trees and on the wires between servers. The names of the
-/// rules are those of the list of invariants in docs/simulation.md.
+/// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/simulation.md lists the
+/// invariants by name.
 /// </summary>
 internal sealed partial class WorldRules(SimulatedWorld world)
 {
     private readonly Dictionary<int, long> _leaders = [];
     private readonly HashSet<(long Sid, int Epoch)> _promises = [];
 
-    /// <summary>What was proposed.</summary>
     public Proposals Proposals { get; } = new();
 
-    /// <summary>Who belongs to the ensemble.</summary>
     public MemberHistory Members { get; } = new(world);
 
     /// <summary>The rules for a memory limit; null if the run has none.</summary>
@@ -27,10 +25,10 @@ internal sealed partial class WorldRules(SimulatedWorld world)
     /// <summary>The rules for members with bad data.</summary>
     public IntegrityRules Integrity { get; } = new(world);
 
-    /// <summary>Leaders that were established.</summary>
+    /// <summary>The number of established leaders so far.</summary>
     public int Leaders => _leaders.Count;
 
-    /// <summary>A server has started with this.</summary>
+    /// <summary>Checks the state that a server has recovered.</summary>
     public void Recovered(SimulatedServer server, ShadowLog.Recovered found, RecoveredState state, bool hasAcceptedLoss)
     {
         Integrity.StartedWithFiles(server, hasAcceptedLoss);
@@ -61,7 +59,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
         CheckEpochs(server);
     }
 
-    /// <summary>A server has another disk from now on: what it has promised is forgotten with the old one.</summary>
+    /// <summary>Forgets a server's promises because its disk was replaced.</summary>
     public void DiskExchanged(SimulatedServer server)
     {
         _promises.RemoveWhere(promise => promise.Sid == server.Sid);
@@ -71,7 +69,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
         record.CurrentEpoch = Math.Max(0, server.DurableEpoch(EpochFiles.CurrentName));
     }
 
-    /// <summary>A turn hands this to the disk, before anything of it goes to a link.</summary>
+    /// <summary>Checks what a loop iteration submits to the disk, before its packets are sent.</summary>
     public void Submitted(SimulatedServer server, ZabOutbox outbox)
     {
         Integrity.Submitted(server, outbox);
@@ -97,7 +95,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
     private ShadowLog? FindLogWith(Zxid zxid) =>
         Array.Find(world.Servers, other => !other.Condition.IsStranger && other.Shadow.Knows(zxid))?.Shadow;
 
-    /// <summary>The disk says that everything up to an entry is durable.</summary>
+    /// <summary>Records that the log is durable up to a zxid.</summary>
     public void Persisted(SimulatedServer server, Zxid zxid)
     {
         if (server.Disk.HasFailedSync)
@@ -105,12 +103,12 @@ internal sealed partial class WorldRules(SimulatedWorld world)
         server.Shadow.Persist(zxid);
     }
 
-    /// <summary>The disk says that epochs are durable.</summary>
+    /// <summary>Checks the epochs after the disk has saved them.</summary>
     public void EpochsSaved(SimulatedServer server) => CheckEpochs(server);
 
     /// <summary>
-    /// The log was cut. What is committed may go only where it is not needed: a leader that does not know yet that its last proposals are
-    /// committed has a member cut them, and sends them again.
+    /// Checks a truncation. It may remove a committed entry only if a quorum still has it: a leader that does not know yet that its last
+    /// proposals are committed makes a member truncate them, and sends them again.
     /// </summary>
     public void Truncated(SimulatedServer server, Zxid last)
     {
@@ -123,7 +121,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
         CheckRemoved(server, removed);
     }
 
-    /// <summary>A snapshot took the place of everything.</summary>
+    /// <summary>Checks the installation of a snapshot, which replaces the whole log.</summary>
     public void Installed(SimulatedServer server, Zxid last)
     {
         ShadowLog shadow = server.Shadow;
@@ -142,18 +140,18 @@ internal sealed partial class WorldRules(SimulatedWorld world)
         }
     }
 
-    /// <summary>A turn is over.</summary>
+    /// <summary>Checks a server after a loop iteration.</summary>
     public void AfterTurn(SimulatedServer server)
     {
-        // Whoever has served goes on with what is committed, whatever it is at present.
+        // A server that has served its tree may apply only committed entries, even after it stops serving.
         if (server.Replica!.IsServing || server.Record.Applied >= 0)
             world.Committed.Served(server);
         Memory?.AfterTurn(server);
     }
 
     /// <summary>
-    /// A leader was established: what it began with is committed from now on. It may hand over in the same turn, if a change of members in that
-    /// history wants it; then nobody sees it lead, and no later quorum needs old members.
+    /// Checks a newly established leader, whose history is now committed. A reconfiguration in that history can make it transfer leadership
+    /// in the same iteration. It is then never observed as leader, and later quorums do not need the old members.
     /// </summary>
     public void Established(SimulatedServer server)
     {

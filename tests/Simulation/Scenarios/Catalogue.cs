@@ -2,10 +2,9 @@ using Coordination.Simulation.Episodes;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>All scenarios with a name. What each of them stands for is told in docs/simulation.md.</summary>
+/// <summary>All named scenarios. docs/simulation.md describes them.</summary>
 internal static class Catalogue
 {
-    /// <summary>All of them.</summary>
     public static readonly Scenario[] All =
     [
         EpochScenarios.PromisedMore,

@@ -4,10 +4,10 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about what a loss of power leaves on a disk, and about one that hangs.</summary>
+/// <summary>Scenarios with power losses, lost disks and hanging disks.</summary>
 internal static class DiskScenarios
 {
-    /// <summary>Fails where a half-made directory cannot be started from: no header, no snapshot yet, no epochs.</summary>
+    /// <summary>Fails if a server cannot start from a partly initialized directory that lacks a header, snapshot or epoch file.</summary>
     public static readonly Scenario FirstStart = new("Power fails at every operation of the first start, and of later ones", static stage =>
     {
         for (long sid = 1; sid <= 3; sid++)
@@ -27,19 +27,19 @@ internal static class DiskScenarios
         Marks = ["scenario-power-lost-at-start"],
     };
 
-    /// <summary>Fails where a record is believed though a part of it never reached the disk.</summary>
+    /// <summary>Fails if recovery accepts a partly written record.</summary>
     public static readonly Scenario TornRecords = new("Power fails while records of several sectors are written", TearRecords)
     {
         Adapt = static plan => plan with { Workload = plan.Workload with { LargeValues = 1000 } },
     };
 
-    /// <summary>As <see cref="TornRecords"/>, where zeros were there before.</summary>
+    /// <summary>Like <see cref="TornRecords"/>, with a preallocated log file.</summary>
     public static readonly Scenario TornRecordsOverZeros = new("Power fails while records are written over zeros", TearRecords)
     {
         Adapt = static plan => plan with { PreAllocKiB = 64, Workload = plan.Workload with { LargeValues = 1000 } },
     };
 
-    /// <summary>Fails where a snapshot holds half of a transaction, or a session without its znodes.</summary>
+    /// <summary>Fails if a snapshot contains part of a transaction, or a session without its znodes.</summary>
     public static readonly Scenario SnapshotsUnderLoad = new("Members start from snapshots that were written under load", static stage =>
     {
         stage.Cast(0, 4, 0, Deed.Multi, Deed.CreateEphemeral, Deed.CreateSequential, Deed.SetData, Deed.Delete, Deed.CloseSession);
@@ -61,8 +61,7 @@ internal static class DiskScenarios
     };
 
     /// <summary>
-    /// Fails where a member votes for somebody who lacks what it has forgotten: of three that agreed on something, one was away, one has lost its
-    /// disk, and the third, which has everything, is down.
+    /// Fails if a member that has lost its disk elects a member that missed the lost entries, while the only member that has them is down.
     /// </summary>
     public static readonly Scenario LostDisk = new("A member has lost its disk, and who has what was on it is down", static stage =>
     {
@@ -92,7 +91,7 @@ internal static class DiskScenarios
         Marks = ["disk-lost", "vote-regained"],
     };
 
-    /// <summary>Fails where a member that knows less than it once did is counted for more, or does not find back.</summary>
+    /// <summary>Fails if a member counts toward a quorum for entries that it has lost, or does not rejoin.</summary>
     public static readonly Scenario LostInTurn = new("Members come back with empty disks and older ones, one after the other", static stage =>
     {
         stage.Begin();
@@ -113,7 +112,7 @@ internal static class DiskScenarios
         Marks = ["disk-lost", "disk-set-back", "vote-regained"],
     };
 
-    /// <summary>Fails where a leader that waits for its own disk keeps everybody waiting.</summary>
+    /// <summary>Fails if a leader's hanging disk blocks commits.</summary>
     public static readonly Scenario HangingLeader = new("The disk of a leader hangs in its turn, and clients of the others write on", static stage =>
     {
         stage.Cast(0, 4, 1, Deed.Create, Deed.SetData);
@@ -145,7 +144,7 @@ internal static class DiskScenarios
             long sid = 1 + (i % 3);
             stage.Until("its disk is at work", () => stage.Server(sid).IsDiskBusy);
 
-            // The write is done, and the sync is not.
+            // Lose power after the write and before the fsync.
             stage.LosePower(sid, 0);
             stage.Start(sid);
             stage.UntilAllServe();

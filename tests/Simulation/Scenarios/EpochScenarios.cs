@@ -3,10 +3,10 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about who leads, and since when.</summary>
+/// <summary>Scenarios about elections and epochs.</summary>
 internal static class EpochScenarios
 {
-    /// <summary>Fails in a world in which a member is never heard of again, or follows an epoch below the one it has promised.</summary>
+    /// <summary>Fails if a member never rejoins, or follows an epoch lower than the one that it has promised.</summary>
     public static readonly Scenario PromisedMore = new("A member that has promised a higher epoch than all others comes back", static stage =>
     {
         stage.Begin(1, 3);
@@ -31,7 +31,7 @@ internal static class EpochScenarios
         Marks = ["scenario-promised-more"],
     };
 
-    /// <summary>Fails where a leader counts itself before its own epoch is durable, or where others wait long for one that is gone.</summary>
+    /// <summary>Fails if a leader counts itself before its epoch is durable, or if the others wait too long for a crashed winner.</summary>
     public static readonly Scenario ElectedAndGone = new("Whoever is elected loses its power before it leads", static stage =>
     {
         stage.Begin();
@@ -60,7 +60,7 @@ internal static class EpochScenarios
         Marks = ["scenario-elected-and-gone"],
     };
 
-    /// <summary>Fails where an observer counts as a voter: in the epoch, the history or a commit.</summary>
+    /// <summary>Fails if an observer counts toward the quorum for an epoch, a history or a commit.</summary>
     public static readonly Scenario OneVoterAndObservers = new("One voter and two observers are no ensemble", static stage =>
     {
         stage.Begin();
@@ -102,7 +102,7 @@ internal static class EpochScenarios
         Adapt = static plan => plan with { Observers = 2 },
     };
 
-    /// <summary>Fails where a broken switch makes an ensemble elect for ever.</summary>
+    /// <summary>Fails if a partial partition causes endless elections.</summary>
     public static readonly Scenario HalfASwitch = new("Two servers do not reach each other, and both reach the third", static stage =>
     {
         stage.Begin();
@@ -116,7 +116,7 @@ internal static class EpochScenarios
         }
     });
 
-    /// <summary>Fails where whoever follows at once is sent away just before the other one leads, again and again.</summary>
+    /// <summary>Fails if a follower that connects early is repeatedly rejected just before the winner starts to lead.</summary>
     public static readonly Scenario FollowsAtOnce = new("One of two knows that nobody else will vote, and the other one waits for the third", static stage =>
     {
         stage.Begin();
@@ -133,7 +133,9 @@ internal static class EpochScenarios
         Adapt = static plan => plan with { Tick = 100 },
     };
 
-    /// <summary>Fails where a leader that was about to go proposes nothing more, or where everybody waits for one who will never lead.</summary>
+    /// <summary>
+    /// Fails if a leader stops proposing after a failed leadership transfer, or if the members wait for the dead successor.
+    /// </summary>
     public static readonly Scenario SuccessorDies = new("Whoever is to take over dies at every step of the hand-over", static stage =>
     {
         stage.Begin();

@@ -3,16 +3,16 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about how members come to one history.</summary>
+/// <summary>Scenarios about synchronizing a learner with the leader's history.</summary>
 internal static class HistoryScenarios
 {
-    /// <summary>With what is in the leader's memory.</summary>
+    /// <summary>Synchronizes from the leader's in-memory history.</summary>
     public static readonly Scenario BroughtUpToDate = new("A member loses its power while it is brought up to date", LosePowerWhileSynchronising)
     {
         Marks = ["sync-diff", "scenario-lost-while-synchronising"],
     };
 
-    /// <summary>With what only files hold.</summary>
+    /// <summary>Synchronizes from the leader's log files.</summary>
     public static readonly Scenario BroughtUpToDateFromFiles = new(
         "A member loses its power while it is brought up to date from files", LosePowerWhileSynchronising)
     {
@@ -20,14 +20,14 @@ internal static class HistoryScenarios
         Marks = ["SendHistory", "scenario-lost-while-synchronising"],
     };
 
-    /// <summary>With a snapshot.</summary>
+    /// <summary>Synchronizes from a snapshot.</summary>
     public static readonly Scenario GivenASnapshot = new("A member loses its power while it is given a snapshot", LosePowerWhileSynchronising)
     {
         Adapt = static plan => plan with { ForceSnapshot = true },
         Marks = ["sync-snap", "scenario-lost-while-synchronising"],
     };
 
-    /// <summary>Fails where a start behind such a crash has neither the old log nor the snapshot, or both.</summary>
+    /// <summary>Fails if recovery after the crash finds neither the old log nor the snapshot, or mixes both.</summary>
     public static readonly Scenario GivenLess = new("A member loses its power while a snapshot replaces a log that is longer", static stage =>
     {
         stage.Begin();
@@ -55,7 +55,8 @@ internal static class HistoryScenarios
     };
 
     /// <summary>
-    /// Fails where one of Apache's servers keeps what it has to forget: it is given an entry that changes nothing, before anybody is established.
+    /// Fails if an Apache server keeps entries that it must truncate. The leader prevents that by proposing a no-op entry before it is
+    /// established.
     /// </summary>
     public static readonly Scenario CutForApache = new("One of Apache's servers has to cut its log before anybody leads", static stage =>
     {
@@ -80,7 +81,7 @@ internal static class HistoryScenarios
         Marks = ["empty-entry-first"],
     };
 
-    /// <summary>Fails where a cut leaves a newer snapshot, or where what was cut comes back.</summary>
+    /// <summary>Fails if a truncation leaves a newer snapshot, or if truncated entries reappear.</summary>
     public static readonly Scenario NeverCommitted = new("What a lonely leader proposed is cut, with the snapshot that has it", static stage =>
     {
         stage.Begin();
@@ -94,7 +95,7 @@ internal static class HistoryScenarios
             stage.Until("it has proposed in vain", () => server.Shadow.Durable.Value > committed + 2 || !server.IsServing);
             stage.Until("it gives up", () => !server.IsServing);
 
-            // Started anew, its tree has what its log has, and so has the snapshot.
+            // After a restart, its tree includes the uncommitted entries, and so does the snapshot.
             stage.Kill(lonely);
             stage.Start(lonely);
             server.BeginSnapshot();
@@ -116,7 +117,7 @@ internal static class HistoryScenarios
         Marks = ["sync-trunc", "sync-trunc-diff", "log-cut"],
     };
 
-    /// <summary>Fails where something is missing in what a leader has in memory, also in what it had when it was a follower.</summary>
+    /// <summary>Fails if a leader's in-memory history has a gap, including the part that it received as a follower.</summary>
     public static readonly Scenario EveryPlaceInMemory = new("Members come back with histories of every length, and lead then", static stage =>
     {
         stage.Begin();
@@ -135,7 +136,7 @@ internal static class HistoryScenarios
         Marks = ["sync-diff", "SendHistory"],
     };
 
-    /// <summary>Fails where a member waits for ever for the rest of a snapshot.</summary>
+    /// <summary>Fails if a member waits forever for the rest of a snapshot.</summary>
     public static readonly Scenario HalfASnapshot = new("A snapshot stops coming in the middle", static stage =>
     {
         stage.Begin();

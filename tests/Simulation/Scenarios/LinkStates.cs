@@ -1,18 +1,17 @@
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>
-/// Everything that can be wrong between three servers: each of the six directions is there or not, and any of them leads when it happens.
-/// Where two servers reach each other in both directions, the ensemble has to go on.
+/// All partitions of three servers: each of the six directions is up or down, under each of the three leaders. The ensemble must make
+/// progress whenever two servers are connected in both directions.
 /// </summary>
 internal static class LinkStates
 {
-    /// <summary>How many there are.</summary>
     public const int Count = 64 * 3;
 
     private static readonly (long From, long To)[] Directions = [(1, 2), (2, 1), (1, 3), (3, 1), (2, 3), (3, 2)];
 
-    /// <summary>One of them.</summary>
-    /// <param name="number">From 0; the leader and then a bit for each direction that is cut.</param>
+    /// <summary>Creates the scenario for one link state.</summary>
+    /// <param name="number">The low six bits select the cut directions, and the higher bits select the leader.</param>
     public static Scenario Of(int number)
     {
         int cuts = number % 64;

@@ -6,10 +6,10 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about who belongs to the ensemble.</summary>
+/// <summary>Scenarios about reconfiguration.</summary>
 internal static class MemberScenarios
 {
-    /// <summary>Fails where a leader goes on that is no member any more, or where its end costs an election that nobody wins.</summary>
+    /// <summary>Fails if a removed leader keeps leading, or if no other member takes over.</summary>
     public static readonly Scenario LeaderLeaves = new("The leader leaves, and comes back", static stage =>
     {
         stage.Begin();
@@ -28,7 +28,7 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok"],
     };
 
-    /// <summary>Fails where somebody who was away when he was removed makes the others elect again, or leads without them.</summary>
+    /// <summary>Fails if a member that was removed while it was down causes an election or leads alone.</summary>
     public static readonly Scenario RemovedWhileAway = new("Whoever was removed while it was away disturbs nobody", static stage =>
     {
         stage.Begin();
@@ -53,7 +53,7 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok"],
     };
 
-    /// <summary>Fails where a whole ensemble of former members believes that it is still the ensemble.</summary>
+    /// <summary>Fails if the former members form a second ensemble.</summary>
     public static readonly Scenario AllReplaced = new("All members are replaced, and the old ones come back", static stage =>
     {
         stage.Begin();
@@ -93,7 +93,7 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok", "stranger-started"],
     };
 
-    /// <summary>Fails where a change that is on some disks only is forgotten or completed by half (ZOOKEEPER-1324).</summary>
+    /// <summary>Fails if a reconfiguration that reached only some disks is forgotten or partly applied (ZOOKEEPER-1324).</summary>
     public static readonly Scenario ChangeCutShort = new("The leader loses its power while members change", static stage =>
     {
         stage.Cast(1, 3, 0, Deed.Create, Deed.SetData);
@@ -106,7 +106,7 @@ internal static class MemberScenarios
             bool leaves = stage.World.Rules.Members.Present.RoleOf(other) is not null && stage.World.Rules.Members.Present.Voters.Length > 2;
             stage.AskForMembers(leaves ? [] : [(other, i % 4 == 3 ? QuorumRole.Observer : QuorumRole.Participant)], leaves ? [other] : []);
 
-            // It is refused where it would have no quorum.
+            // The leader rejects a reconfiguration that would have no quorum.
             long patience = stage.World.Now + (stage.World.Plan.Tick * 20_000L);
             stage.Until("a change is proposed", () => leader.Replica is { Ensemble.Membership.Proposed: not null } || stage.World.Now > patience);
             if (leader.Replica is { Ensemble.Membership.Proposed: not null })
@@ -124,7 +124,7 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok", "scenario-change-cut-short"],
     };
 
-    /// <summary>Fails where a change counts on somebody who is no voter any more, and does not know that yet: then it never ends.</summary>
+    /// <summary>Fails if a reconfiguration waits forever for a member that does not know yet that it has become an observer.</summary>
     public static readonly Scenario CountedOnAnObserver = new("A voter that has become an observer is not counted on", static stage =>
     {
         stage.Begin();
@@ -143,7 +143,9 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok", "reconfig-NewConfigNoQuorum"],
     };
 
-    /// <summary>Fails where somebody whose vote is needed does not know that it has one, and is in another round of the election.</summary>
+    /// <summary>
+    /// Fails if an election needs a member that does not know that it has become a voter, and is in another election round.
+    /// </summary>
     public static readonly Scenario VoterUnawares = new("Whoever is to vote helps to elect before it knows", static stage =>
     {
         stage.Begin();
@@ -171,7 +173,9 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok"],
     };
 
-    /// <summary>Fails where only old voters may lead: the others have more than the one that is left, and follow nobody who has less.</summary>
+    /// <summary>
+    /// Fails if only old voters may lead. The new voters have longer logs than the last old voter, so they never follow it.
+    /// </summary>
     public static readonly Scenario NewVotersHaveMore = new("All who are to vote have more than the last old voter", static stage =>
     {
         stage.Cast(1, 11, 1, Deed.SetData, Deed.Create);
@@ -201,7 +205,7 @@ internal static class MemberScenarios
         Marks = ["reconfig-Ok"],
     };
 
-    /// <summary>Fails where an old voter is needed to elect one of the new ones, and has never heard of them.</summary>
+    /// <summary>Fails if electing a new voter needs an old voter that has missed the reconfiguration.</summary>
     public static readonly Scenario OldVoterUnawares = new("Who are to vote have more than one old voter, and the other one has missed the change", static stage =>
     {
         stage.Cast(1, 11, 1, Deed.SetData, Deed.Create);
@@ -234,7 +238,7 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails where a change that is committed with its leader's establishment, who is to lead no more by it, counts as open for the next leader.
+    /// Fails if a leader commits its own removal by becoming established, and the next leader treats that reconfiguration as pending.
     /// </summary>
     public static readonly Scenario EstablishedToLeave = new("Who completes a change hands over before anybody sees it lead", static stage =>
     {
@@ -243,7 +247,7 @@ internal static class MemberScenarios
         {
             stage.MakeLead(1);
 
-            // Only the leader and the one who is to leave have the change on their disks when the leader is gone.
+            // When the leader stops, only it and the leaving member have logged the reconfiguration.
             stage.Server(2).DelayDisk(stage.World.Plan.Tick * 10_000L);
             stage.Server(3).DelayDisk(stage.World.Plan.Tick * 10_000L);
             stage.AskForMembers([], [4]);
@@ -258,7 +262,7 @@ internal static class MemberScenarios
             for (long sid = 2; sid <= 4; sid++)
                 stage.Start(sid);
 
-            // It says so to the others in the same turn, and is of no use to the next leader.
+            // Server 4 announces the new membership in the same iteration. Pause it so that it cannot help the next leader.
             stage.Until("the change is completed", () => leaving.Replica!.Ensemble!.Membership.Committed.Find(4) is null);
             if (leaving.Replica!.Status.Leader != 4)
                 stage.World.Probes.Hit("scenario-established-to-leave");
@@ -275,8 +279,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails where a server that is being taken in again forgets by a crash who has to agree to that: former members, who never knew, complete the
-    /// change with it, and the one who decides alone goes on alone.
+    /// Fails if a rejoining server forgets in a crash which quorum must approve its return. It could then complete the reconfiguration with
+    /// a former member, while the only current voter continues alone.
     /// </summary>
     public static readonly Scenario ReturnCutShort = new("Who is to be a member again loses its power, and a former one comes back", static stage =>
     {
@@ -288,7 +292,7 @@ internal static class MemberScenarios
         stage.ChangeMembers(leaving: 2);
         stage.UntilAllServe();
 
-        // From here on 3 decides alone. It proposes that the others come back, and only 2 will have that on its disk.
+        // Server 3 is now the only voter. It proposes that the others rejoin, and only server 2 logs the proposal.
         SimulatedServer leader = stage.Server(3);
         ShadowLog returning = stage.Server(2).Shadow;
         leader.DelayDisk(stage.World.Plan.Tick * 5000L);
@@ -313,8 +317,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails where a server that has missed one change lets the members from before it decide on the next one: with them it would complete that, and
-    /// the present members go on by themselves.
+    /// Fails if a server that has missed one reconfiguration uses the outdated members as the quorum for the next one. It could complete
+    /// that reconfiguration with them, while the current members continue separately.
     /// </summary>
     public static readonly Scenario MissedAChange = new("One change is agreed and the next proposed while a member is brought up to date", MissAChange)
     {
@@ -322,7 +326,7 @@ internal static class MemberScenarios
         Marks = ["scenario-missed-a-change"],
     };
 
-    /// <summary>As <see cref="MissedAChange"/>, where no entry tells of the first change.</summary>
+    /// <summary>Like <see cref="MissedAChange"/>, but the first reconfiguration arrives in a snapshot.</summary>
     public static readonly Scenario MissedAChangeInASnapshot = new("One change is agreed and the next proposed while a member waits for a snapshot", MissAChange)
     {
         Adapt = static plan => Changing(plan) with { Spares = 2, ForceSnapshot = true },

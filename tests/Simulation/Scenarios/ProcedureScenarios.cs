@@ -22,7 +22,7 @@ internal static class ProcedureScenarios
         Marks = ["LeaderRefused", "member-repaired"],
     };
 
-    /// <summary>Fails if the emptied members found an ensemble without the one that has the data.</summary>
+    /// <summary>Fails if the emptied members form an ensemble without the member that has the data.</summary>
     public static readonly Scenario KeepOneHistory = new("An operator keeps the history of one member", static stage =>
     {
         Operator user = new(stage);
@@ -137,7 +137,7 @@ internal static class ProcedureScenarios
         Marks = ["HistoryElsewhere"],
     };
 
-    /// <summary>Fails if a member serves the data for which it is kept out, also after a restart without contact to the others.</summary>
+    /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after an isolated restart.</summary>
     public static readonly Scenario KeptOut = new("An operator leaves a member kept out, with read-only mode on", static stage =>
     {
         if (stage.World.Plan.Seed % 2 == 0)
@@ -172,8 +172,8 @@ internal static class ProcedureScenarios
         [KeepLeadersHistory, KeepOneHistory, TooManyDamaged, WrongTreeOnDisk, CopyOfWrongTree, OnlyCopy, KeptOut];
 
     /// <summary>
-    /// Starts server 1 with a history that has left the ensemble's and would win an election against it. A twin of the run, with the same
-    /// seed, writes that history. It ends in an epoch with the same number as the ensemble's, or in a later one.
+    /// Starts server 1 with a history that has diverged from the ensemble's and would win an election against it. A twin of the run, with
+    /// the same seed, writes that history. Its last epoch number equals or exceeds the ensemble's.
     /// </summary>
     private static void StartOnFork(Stage stage)
     {

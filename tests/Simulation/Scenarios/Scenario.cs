@@ -1,17 +1,16 @@
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Something that has happened to an ensemble somewhere, or could: played with any seed, which draws what the script leaves open.</summary>
+/// <summary>A scripted sequence of faults. It runs with any seed, which determines everything that the script does not.</summary>
 /// <param name="Name">What happens, as a sentence.</param>
-/// <param name="Play">The script. What comes after it is the end of every run: healing, progress, comparison.</param>
+/// <param name="Play">The script. The usual final checks follow it: healing, progress and comparison.</param>
 internal sealed record Scenario(string Name, Action<Stage> Play)
 {
-    /// <summary>What the plan of its runs has that a calm one has not.</summary>
+    /// <summary>Adjusts the fault-free plan for this scenario.</summary>
     public Func<RunPlan, RunPlan> Adapt { get; init; } = static plan => plan;
 
-    /// <summary>Marks that must be hit by some of its runs: without them it has not happened.</summary>
+    /// <summary>The coverage probes that some run must hit to show that the scenario reached its state.</summary>
     public string[] Marks { get; init; } = [];
 
-    /// <summary>Plays it once.</summary>
     public RunResult Run(ulong seed, TextWriter? everything = null) =>
         new SimulationRun(Adapt(RunPlan.Calm(seed)), this) { Everything = everything }.Run();
 

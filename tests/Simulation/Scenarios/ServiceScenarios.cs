@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>Scenarios about what clients see.</summary>
 internal static class ServiceScenarios
 {
-    /// <summary>Fails where a leader answers a sync by its own word, while others have gone on without it.</summary>
+    /// <summary>Fails if a deposed leader answers a sync without confirming its quorum.</summary>
     public static readonly Scenario DeposedLeader = new("A leader that is cut off answers no sync", static stage =>
     {
         stage.Cast(0, 3, 3, Deed.Sync, Deed.GetData);
@@ -32,10 +32,10 @@ internal static class ServiceScenarios
         Marks = ["scenario-two-lead", "sync-answered"],
     };
 
-    /// <summary>Fails where a leader that others have left behind says of a session of theirs that there is none.</summary>
+    /// <summary>Fails if a deposed leader reports a session as expired that the new leader has opened.</summary>
     public static readonly Scenario YoungSession = new("A leader that is cut off ends no session that others have opened", static stage =>
     {
-        // The fifth server is down, and so nobody has a session yet who goes only there.
+        // Server 5 is down, so the clients that connect only to it have no session yet.
         stage.Cast(0, 8, 5, Deed.GetData);
         stage.Cast(8, 4, 4, Deed.GetData);
         stage.Begin(1, 2, 3, 4);
@@ -60,7 +60,7 @@ internal static class ServiceScenarios
         Marks = ["scenario-two-lead", "session-reattached"],
     };
 
-    /// <summary>Fails where a leader does not hear of clients that ask only other servers for something, and only to read.</summary>
+    /// <summary>Fails if the leader expires the sessions of clients that only read from other servers.</summary>
     public static readonly Scenario ReadersStay = new("Readers at followers keep their sessions over hand-overs", static stage =>
     {
         for (int sid = 1; sid <= 3; sid++)
@@ -68,7 +68,7 @@ internal static class ServiceScenarios
         stage.Begin();
         stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
 
-        // Shorter ones may end where a hand-over comes to an election.
+        // Sessions with shorter timeouts may expire if a leadership transfer falls back to an election.
         int least = stage.World.Plan.Tick * 8;
         Model model = stage.World.Model;
         long[] sessions = [.. stage.World.Clients.Select(static client => client.Session).Where(id => model.Session(id)!.Timeout >= least)];
@@ -76,7 +76,7 @@ internal static class ServiceScenarios
         {
             stage.MakeLead(1 + (i % 3));
 
-            // Nobody's timeout is longer.
+            // Longer than any session timeout.
             stage.Pass(25);
             foreach (long id in sessions)
             {
@@ -89,7 +89,7 @@ internal static class ServiceScenarios
         Adapt = static plan => plan with { Clients = 9, ThinkTime = 60_000 },
     };
 
-    /// <summary>Fails where a client reads the past from a server that stood still, or where a watch goes back in time.</summary>
+    /// <summary>Fails if a client reads stale data from a server that was paused, or receives watch events out of order.</summary>
     public static readonly Scenario StoodStill = new("Clients move between servers that stand still in turn", static stage =>
     {
         stage.Cast(0, 4, 0, Deed.GetData, Deed.GetChildren, Deed.Exists, Deed.WatchPersistently, Deed.WatchRecursively, Deed.Sync, Deed.Move);
@@ -123,7 +123,7 @@ internal static class ServiceScenarios
         Adapt = static plan => plan with { LocalSessions = true },
     };
 
-    /// <summary>Fails where an event is lost because its client was behind a cut, or was told by another server.</summary>
+    /// <summary>Fails if a watch event is lost during a partition or a move to another server.</summary>
     public static readonly Scenario WatchedOverCuts = new("Watches are kept over cuts of every server", static stage =>
     {
         stage.Cast(0, 4, 0, Deed.GetData, Deed.GetChildren, Deed.Exists, Deed.WatchPersistently, Deed.WatchRecursively);
@@ -144,7 +144,9 @@ internal static class ServiceScenarios
         Marks = ["watch-fired", "watches-set-again", "missed-event-told"],
     };
 
-    /// <summary>Fails where a new leader carries out what comes from where a client was before, because it does not know where that is now.</summary>
+    /// <summary>
+    /// Fails if a new leader applies a late request from a client's previous server, because it does not know that the session has moved.
+    /// </summary>
     public static readonly Scenario MovedAway = new("What clients have left behind arrives under the next leader", static stage =>
     {
         stage.Cast(0, 8, 0, Deed.SetData, Deed.Create);
@@ -154,7 +156,7 @@ internal static class ServiceScenarios
             foreach (SimulatedClient client in stage.World.Clients)
                 client.LoseConnection();
 
-            // Nobody's patience is longer; by then they write elsewhere.
+            // Longer than any client's read timeout, so all clients have reconnected by then.
             stage.Pass(15);
             stage.UntilAllServe();
             long former = stage.Leader;
@@ -169,7 +171,7 @@ internal static class ServiceScenarios
         Marks = ["client-heard-late", "session-moved"],
     };
 
-    /// <summary>Fails where a write of a session is carried out behind the end of that session.</summary>
+    /// <summary>Fails if a write is applied after its session has closed.</summary>
     public static readonly Scenario LateWrites = new("Sessions that were local end while their writes wait at a server", static stage =>
     {
         stage.Cast(0, 8, 1, Deed.CreateEphemeral, Deed.SetData);
@@ -186,7 +188,7 @@ internal static class ServiceScenarios
         Marks = ["session-upgraded", "session-expired"],
     };
 
-    /// <summary>Fails where a request is proposed behind the last number of an epoch, which went to the session of its client.</summary>
+    /// <summary>Fails if a request is proposed after its session's upgrade has used the last zxid of the epoch.</summary>
     public static readonly Scenario LastNumber = new("Local sessions become everybody's at the end of epochs", static stage =>
     {
         stage.Cast(0, 8, 0, Deed.CreateEphemeral, Deed.CloseSession, Deed.SetData);
@@ -198,7 +200,7 @@ internal static class ServiceScenarios
         Marks = ["session-upgraded"],
     };
 
-    /// <summary>Fails where a server goes on behind a sync that failed.</summary>
+    /// <summary>Fails if a server continues after a failed fsync.</summary>
     public static readonly Scenario FailedSyncs = new("Syncs fail at the leader and at others", static stage =>
     {
         stage.Begin();
@@ -215,7 +217,7 @@ internal static class ServiceScenarios
         Marks = ["stopped-by-its-disk"],
     };
 
-    /// <summary>Fails where the usage of a quota counts what is not committed, or is not the same on every server.</summary>
+    /// <summary>Fails if quota usage counts uncommitted writes or differs between servers.</summary>
     public static readonly Scenario Quotas = new("Quotas come and go under load, and members start from snapshots", static stage =>
     {
         stage.Cast(0, 4, 0, Deed.ChangeQuota, Deed.Create, Deed.CreateEphemeral, Deed.SetData, Deed.Delete, Deed.Multi, Deed.CloseSession);
@@ -235,7 +237,10 @@ internal static class ServiceScenarios
         Marks = ["quota-refuses", "snapshot-written"],
     };
 
-    /// <summary>Fails where progress is demanded of servers that cannot move yet; the seed says who, and whether it is their disks.</summary>
+    /// <summary>
+    /// Fails if the final checks require progress from servers that are still paused. The seed chooses whether the leader, all servers or
+    /// all disks pause.
+    /// </summary>
     public static readonly Scenario StillAtTheEnd = new("Everything heals while servers or disks stand still for long", static stage =>
     {
         stage.Begin();

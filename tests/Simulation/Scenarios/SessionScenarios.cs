@@ -3,12 +3,12 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about what belongs to a session, and to nobody else.</summary>
+/// <summary>Scenarios about a session's ephemerals, watches and password.</summary>
 internal static class SessionScenarios
 {
     /// <summary>
-    /// Fails where a session may own more than its end can list: nobody could read that entry, and its leader would lose all followers
-    /// (ZOOKEEPER-4306).
+    /// Fails if a session can own more ephemerals than its close transaction can list. No follower could read that entry, so the leader
+    /// would lose them all (ZOOKEEPER-4306).
     /// </summary>
     public static readonly Scenario FullSessions = new("Sessions own as much as their ends can list, and end", static stage =>
     {
@@ -30,7 +30,9 @@ internal static class SessionScenarios
         Marks = ["scenario-session-full", "ephemerals-went"],
     };
 
-    /// <summary>Fails where events are lost with the connection of a watcher that was too slow, or are told behind what shows their change.</summary>
+    /// <summary>
+    /// Fails if a slow watcher loses events with its connection, or receives them after a response that shows the change.
+    /// </summary>
     public static readonly Scenario SlowWatchers = new("Watchers read nothing for a while, and some are cut off for it", static stage =>
     {
         stage.Cast(0, 2, 0, Deed.GetData, Deed.GetChildren, Deed.Exists);
@@ -45,7 +47,7 @@ internal static class SessionScenarios
                 watcher.ReadsFrom = until;
             stage.World.RunUntil(until - 1);
 
-            // What waits for them is lost with their connections.
+            // Their unsent output is lost with their connections.
             foreach (SimulatedClient watcher in stage.World.Clients.AsSpan(0, i % 3 == 0 ? 4 : 0))
                 watcher.LoseConnection();
         }
@@ -55,7 +57,7 @@ internal static class SessionScenarios
         Marks = ["scenario-slow-reader-served", "scenario-slow-reader-cut", "watches-set-again", "missed-event-told"],
     };
 
-    /// <summary>Fails where it is enough to know the number of a session to be given it, or to end it.</summary>
+    /// <summary>Fails if a session id without its password is enough to take over or close the session.</summary>
     public static readonly Scenario Strangers = new("Strangers come with sessions whose passwords they do not know", static stage =>
     {
         stage.Begin();
@@ -71,7 +73,7 @@ internal static class SessionScenarios
         Marks = ["wrong-password-refused", "session-reattached"],
     };
 
-    /// <summary>Fails where a server takes a client for gone that has come to it more than once, because each time is a return of its own.</summary>
+    /// <summary>Fails if a server treats a session as moved because its client has reconnected to the same server several times.</summary>
     public static readonly Scenario ImpatientReturns = new("Clients come back to one server again and again while all disks hang", static stage =>
     {
         stage.Cast(0, 4, 1, Deed.SetData, Deed.GetData);
@@ -80,7 +82,7 @@ internal static class SessionScenarios
         stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
         for (int i = 0; i < 8; i++)
         {
-            // For longer than anybody waits for the answer to a handshake. What comes behind that is not written together with what came first.
+            // Longer than a client waits for a handshake response, so that its next handshake is logged in a later batch.
             HangDisks(stage, 5);
             foreach (SimulatedClient client in stage.World.Clients)
                 client.LoseConnection();
@@ -95,7 +97,7 @@ internal static class SessionScenarios
     };
 
     /// <summary>
-    /// Fails where the question for a session overtakes what opens it: one of Apache's servers has sent that before, and it waits behind a sync.
+    /// Fails if a session's revalidation overtakes its upgrade, which an Apache server has sent earlier and which waits for a sync.
     /// </summary>
     public static readonly Scenario BehindSyncs = new("Clients come back while what opens their sessions waits behind syncs", static stage =>
     {

@@ -8,24 +8,22 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>What a scenario can do with a world. Waiting ends with a violation if what is waited for does not come.</summary>
+/// <summary>The actions available to a scenario. A wait that times out throws a violation.</summary>
 internal sealed class Stage(SimulatedWorld world)
 {
-    /// <summary>The world.</summary>
     public SimulatedWorld World { get; } = WithWriter(world);
 
-    /// <summary>The number of the server that leads; 0 if none does.</summary>
+    /// <summary>The leader's id; 0 if there is none.</summary>
     public long Leader => World.Leader?.Sid ?? 0;
 
     private long Tick => World.Plan.Tick * 1000L;
 
-    /// <summary>A server by its number.</summary>
     public SimulatedServer Server(long sid) => World.Server(sid);
 
-    /// <summary>The epoch that a server has promised, as it is on its disk.</summary>
+    /// <summary>A server's durable accepted epoch.</summary>
     public int PromisedBy(long sid) => Server(sid).DurableEpoch(EpochFiles.AcceptedName);
 
-    /// <summary>Starts these servers, or all, and the clients, and waits until the servers serve.</summary>
+    /// <summary>Starts the given servers (all members by default) and the clients, and waits until the servers serve.</summary>
     public void Begin(params ReadOnlySpan<long> sids)
     {
         foreach (SimulatedServer server in World.Servers)
@@ -39,13 +37,9 @@ internal sealed class Stage(SimulatedWorld world)
         UntilAllServe();
     }
 
-    /// <summary>Lets ticks pass.</summary>
     public void Pass(int ticks) => World.RunUntil(World.Now + (Tick * ticks));
 
-    /// <summary>Goes on step by step until something is so.</summary>
-    /// <param name="what">What, for the day on which it does not come.</param>
-    /// <param name="isSo">Asked after every step.</param>
-    /// <param name="ticks">How long it may take.</param>
+    /// <summary>Runs step by step until a condition holds. Throws a violation with the description after the given ticks.</summary>
     public void Until(string what, Func<bool> isSo, int ticks = 150)
     {
         if (!TryUntil(isSo, ticks))
@@ -97,17 +91,17 @@ internal sealed class Stage(SimulatedWorld world)
         return quorum.IsHeldBy(others);
     }
 
-    /// <summary>Waits until all servers that are up follow one leader and serve.</summary>
+    /// <summary>Waits until every running server serves under one leader.</summary>
     public void UntilAllServe() => Until("all that are up serve", AllServe);
 
-    /// <summary>Waits until so many more entries are committed.</summary>
+    /// <summary>Waits until this many more entries are committed.</summary>
     public void Commit(int count)
     {
         long wanted = World.Commits + count;
         Until($"{count} more entries are committed", () => World.Commits >= wanted, 150 + count);
     }
 
-    /// <summary>Hands leadership over until this server has it.</summary>
+    /// <summary>Transfers leadership until this server leads.</summary>
     public void MakeLead(long sid)
     {
         UntilAllServe();
@@ -136,11 +130,10 @@ internal sealed class Stage(SimulatedWorld world)
         return Server(sid).CopyDisk();
     }
 
-    /// <summary>Starts a server, or starts it again.</summary>
     public void Start(long sid) => Server(sid).Start();
 
-    /// <summary>Starts a server whose machine loses its power at some operation of its disk.</summary>
-    /// <returns>Whether it came so far; if not, it is up.</returns>
+    /// <summary>Starts a server, and cuts its power at the given disk operation.</summary>
+    /// <returns>True if power failed; false if the server started before that operation.</returns>
     public bool TryStartUntil(long sid, int operation, double survival)
     {
         SimulatedServer server = Server(sid);
@@ -158,13 +151,9 @@ internal sealed class Stage(SimulatedWorld world)
         }
     }
 
-    /// <summary>Ends a server's process.</summary>
     public void Kill(long sid) => World.Faults.Stop(Server(sid), isPower: false);
 
-    /// <summary>A machine loses its power.</summary>
-    /// <param name="sid">Whose.</param>
-    /// <param name="operations">How much its disk still does of what it is doing.</param>
-    /// <param name="survival">The chance of each piece that was written and not synced.</param>
+    /// <summary>Cuts a machine's power. See <see cref="PowerLoss"/> for the parameters.</summary>
     public void LosePower(long sid, int? operations = null, double survival = 0.5) =>
         World.Faults.Stop(Server(sid), isPower: true, new PowerLoss(operations, survival));
 
@@ -175,19 +164,18 @@ internal sealed class Stage(SimulatedWorld world)
         World.Network.Cut(other, one);
     }
 
-    /// <summary>Cuts a server off from all others; clients still reach it.</summary>
+    /// <summary>Partitions a server from all other servers. Clients can still reach it.</summary>
     public void Isolate(long sid)
     {
         foreach (SimulatedServer other in World.Servers)
             Cut(sid, other.Sid);
     }
 
-    /// <summary>Ends all cuts.</summary>
     public void Heal() => World.Network.Heal();
 
-    /// <summary>Has the members changed, by the first client, as often as it has to be asked for, and until everybody knows.</summary>
-    /// <param name="joining">Who becomes a voter; 0 for nobody.</param>
-    /// <param name="leaving">Who leaves; 0 for nobody.</param>
+    /// <summary>
+    /// Adds a voter, removes a member, or both (0 for none). The first client retries until all serving members have the change.
+    /// </summary>
     public void ChangeMembers(long joining = 0, long leaving = 0)
     {
         MemberHistory members = World.Rules.Members;
@@ -201,18 +189,14 @@ internal sealed class Stage(SimulatedWorld world)
         AskForNothing();
     }
 
-    /// <summary>From now on the first client asks for a change of members.</summary>
+    /// <summary>Makes the first client request a reconfiguration repeatedly.</summary>
     public void AskForMembers((long Sid, QuorumRole Role)[] joining, long[] leaving) =>
         World.Clients[0].Wanted = new MemberChange(joining, leaving, ReplacesAll: false, -1);
 
-    /// <summary>It does so no more.</summary>
+    /// <summary>Stops the first client's reconfiguration requests.</summary>
     public void AskForNothing() => World.Clients[0].Wanted = null;
 
-    /// <summary>Clients that do only this, at one server only.</summary>
-    /// <param name="from">The first of them, counted from 0.</param>
-    /// <param name="count">How many.</param>
-    /// <param name="home">The server; 0 for any.</param>
-    /// <param name="deeds">What.</param>
+    /// <summary>Restricts a range of clients to the given operations and to one server (0 for any).</summary>
     public void Cast(int from, int count, long home, params ReadOnlySpan<Deed> deeds)
     {
         foreach (SimulatedClient client in World.Clients.AsSpan(from, count))
@@ -226,7 +210,7 @@ internal sealed class Stage(SimulatedWorld world)
         World.Servers,
         server => !server.IsUp || server.Condition.IsStranger || (server.IsServing && server.Replica!.Status.Epoch == leader.Replica!.Status.Epoch));
 
-    /// <summary>Scripts wait for commits, and a seed may have drawn clients who all only read.</summary>
+    /// <summary>Ensures that one client writes: scripts wait for commits, and a seed may draw only readers.</summary>
     private static SimulatedWorld WithWriter(SimulatedWorld world)
     {
         if (Array.TrueForAll(world.Clients, static client => client.Weights is not null))

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Plays scenarios from the command line.</summary>
+/// <summary>Runs scenarios from the command line.</summary>
 internal static class Theatre
 {
-    /// <summary>Plays each with some seeds, and tells what came of it.</summary>
+    /// <summary>Runs each scenario with several seeds and prints the results.</summary>
     /// <returns>How many runs failed.</returns>
     public static int Play(IEnumerable<Scenario> scenarios, ulong firstSeed, int runs, bool trace)
     {

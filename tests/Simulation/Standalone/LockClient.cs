@@ -38,7 +38,7 @@ internal sealed class LockClient
             Send(OpCode.Create, new CreateRequest(Parent, [], Acl.Open, CreateMode.Persistent), Enqueue));
     }
 
-    /// <summary>The highest zxid that a reply has shown.</summary>
+    /// <summary>The highest zxid in any reply.</summary>
     public Zxid Seen { get; private set; }
 
     private string Path => $"{Parent}/{_link.Id}";

@@ -60,7 +60,7 @@ internal sealed class StandaloneServer : IDisposable
             action();
     }));
 
-    /// <summary>Gives the replica an input and carries out its effects.</summary>
+    /// <summary>Passes an input to the replica and executes its effects.</summary>
     public void Turn(Action<Replica> input, bool isStopping = false)
     {
         _replica.BeginTurn(_clock.Now);
