@@ -4,7 +4,7 @@ namespace Coordination.Simulation.Tests;
 public sealed class SampleTests
 {
     [Fact]
-    public void Seeded_runs_break_no_rule_and_recover()
+    public void Seeded_runs_violate_no_invariant_and_recover()
     {
         Tally tally = Tally.Run(1, 4, limit: null);
         Assert.Empty(tally.Failures);
@@ -12,15 +12,15 @@ public sealed class SampleTests
         Assert.True(tally.Commits > tally.Runs);
     }
 
-    /// <param name="seed">One that has failed. It shows the same only as long as runs are drawn as they were then.</param>
+    /// <param name="seed">A seed that once failed. It reproduces the same run only while the random draws stay the same.</param>
     [Theory]
-    [InlineData(9303ul)] // The network delayed a packet beyond syncLimit, though it had healed.
-    [InlineData(15143ul)] // Only those who were to vote could lead, and an old voter had never heard of them.
-    [InlineData(17020ul)] // A former member with a list written by hand completed a change without the present ones.
-    public void What_a_hunt_has_found_stays_mended(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
+    [InlineData(9303ul)] // The healed network delayed a packet beyond syncLimit.
+    [InlineData(15143ul)] // Only the proposed voters could lead, and an old voter did not know them.
+    [InlineData(17020ul)] // A former member with a manually written member list completed a reconfiguration without the current members.
+    public void Seeds_that_once_failed_pass(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
 
     [Fact]
-    public void Less_than_is_demanded_is_not_enough()
+    public void Coverage_thresholds_are_parsed_and_enforced()
     {
         Tally tally = Tally.Run(1, 1, limit: null);
         Assert.True(Demand.Parse("").IsMetBy(tally));
