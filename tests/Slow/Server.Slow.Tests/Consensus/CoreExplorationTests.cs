@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// All that can happen to three servers, step by step, each state once, checked by the world itself: discovery, synchronisation, broadcast,
-/// losses of power between any two operations of a disk, starts, another leader. What chance seldom comes to is as likely here as everything else.
+/// Explores the states of three servers exhaustively: discovery, synchronization, broadcast, power loss between any two disk operations,
+/// restarts and a leader change. Unlike random runs, this covers rare interleavings as well as common ones.
 /// </summary>
 public sealed class CoreExplorationTests
 {
@@ -15,14 +15,14 @@ public sealed class CoreExplorationTests
     private static readonly int Limit = ProofScale.Of("COORDINATION_EXPLORED_STATES", 8_000, 8_000, 150_000);
 
     /// <summary>
-    /// Every order of everything, as deep as the number of states allows; and deeper, every order with so many detours from the ordinary one, where
-    /// the leader hears one server after the other.
+    /// Explores all interleavings up to the state limit. Cases with few detours reach deeper states, because they stay close to the default
+    /// order, in which the leader hears from one server after another.
     /// </summary>
-    /// <param name="proposals">How much is proposed.</param>
-    /// <param name="crashes">Losses of power.</param>
-    /// <param name="detours">How often something else happens than what comes first.</param>
-    /// <param name="history">Bytes of history in memory: what is not there is read from files, or a snapshot takes its place.</param>
-    /// <param name="all">More states than there are, where that is known: so many lead to the very end.</param>
+    /// <param name="proposals">The number of proposals.</param>
+    /// <param name="crashes">The number of power losses.</param>
+    /// <param name="detours">How often a schedule may choose an action other than the first.</param>
+    /// <param name="history">The size of the in-memory history. Older entries come from log files or a snapshot.</param>
+    /// <param name="all">An upper bound on the number of states, if known. With at least this limit, the exploration must complete.</param>
     [Theory]
     [InlineData(1, 1, Any, 10_000, int.MaxValue)]
     [InlineData(2, 2, Any, 10_000, int.MaxValue)]
@@ -30,14 +30,14 @@ public sealed class CoreExplorationTests
     [InlineData(2, 1, 1, 10_000, int.MaxValue)]
     [InlineData(1, 1, 1, 1, 60_000)]
     [InlineData(1, 2, 0, 10_000, int.MaxValue)]
-    public void Whatever_happens_between_two_leaders_is_safe(int proposals, int crashes, int detours, int history, int all)
+    public void Every_explored_interleaving_across_a_leader_change_is_safe(int proposals, int crashes, int detours, int history, int all)
     {
         Exploration exploration = new(
             () => new ExploredCore(new ExplorationLimits(proposals, crashes, Elections: 1), options => options with { MaxHistoryBytes = history }), detours);
         exploration.Run(Limit);
         ProofReport.Line($"three servers, {proposals} proposals, {crashes} crashes, {detours} detours: {exploration}");
 
-        // The world checks itself at every step; but it must have come somewhere.
+        // The explored model checks its invariants at every step. These assertions check that it got far enough.
         Assert.Contains("NewLeader", exploration.Probes);
         Assert.InRange(exploration.Depth, 9, int.MaxValue);
         Assert.True(exploration.IsComplete || Limit < all, $"{exploration}");

@@ -4,19 +4,19 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>Every schedule of three voters up to a depth, states seen once; the safety properties are checked by the world itself.</summary>
+/// <summary>Explores every election schedule of three voters up to a depth. The explored model checks the safety properties.</summary>
 public sealed class ElectionExplorationTests
 {
     private static readonly int Depth = ProofScale.Of(5, 5, 9);
 
-    /// <summary>In the last two the third one has a later epoch without what the others know to be committed.</summary>
+    /// <summary>In the last two cases, the third voter has a later epoch but lacks an entry that the others know to be committed.</summary>
     [Theory]
     [InlineData(0, 0, 0, 1)]
     [InlineData(2, 1, 0, 1)]
     [InlineData(1, 2, 0, 1)]
     [InlineData(2, 1, 0, 2)]
     [InlineData(1, 0, 0, 2)]
-    public void Every_schedule_of_three_voters_is_safe_and_can_end(int first, int second, int third, int epochOfThird)
+    public void Every_schedule_of_three_voters_is_safe_and_can_terminate(int first, int second, int third, int epochOfThird)
     {
         Vote[] initial = [Of(1, first), Of(2, second), Of(3, third) with { PeerEpoch = epochOfThird }];
         HashSet<string> seen = [];

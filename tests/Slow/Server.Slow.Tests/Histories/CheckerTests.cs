@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Histories;
 
-/// <summary>The checkers accept what is right and find every lie that is planted; each of them alone.</summary>
+/// <summary>Each checker on its own accepts valid histories and detects every planted anomaly.</summary>
 public sealed class CheckerTests
 {
     private const int Length = 150;
@@ -22,7 +22,7 @@ public sealed class CheckerTests
     };
 
     [Fact]
-    public void What_is_right_is_accepted_also_with_operations_that_nobody_knows_the_end_of()
+    public void Valid_histories_are_accepted_even_with_unknown_outcomes()
     {
         for (int seed = 0; seed < Histories; seed++)
         {
@@ -34,7 +34,7 @@ public sealed class CheckerTests
 
     [Theory]
     [MemberData(nameof(Lies))]
-    public void What_is_wrong_is_found_by_either(string lie)
+    public void Both_checkers_detect_a_planted_anomaly(string lie)
     {
         int planted = 0;
         for (int seed = 0; planted < Histories / 5; seed++)
@@ -52,7 +52,7 @@ public sealed class CheckerTests
     }
 
     [Fact]
-    public void A_session_that_sees_the_past_again_is_found_by_its_zxids()
+    public void The_zxid_checker_detects_a_session_that_reads_an_older_state()
     {
         InventedHistory history = new(seed: 1, Length, unknownInHundred: 0);
         int at = history.Operations.FindLastIndex(static operation => !operation.IsWrite && !operation.IsSynced);
@@ -61,7 +61,7 @@ public sealed class CheckerTests
     }
 
     [Fact]
-    public void A_write_nobody_knows_of_that_is_seen_and_is_not_in_the_log_is_found()
+    public void An_unanswered_write_that_was_read_must_be_in_the_log()
     {
         HistoryOperation lost = new(1, [new Step(StepKind.Create, 0, 7)]) { Session = 1, Xid = 1, Called = 1 };
         HistoryOperation read = new(2, null) { Register = 0, IsSynced = true, Called = 5, Returned = 6, Zxid = 1, Value = 7, Versions = [0] };
@@ -71,9 +71,9 @@ public sealed class CheckerTests
         Assert.Equal(SearchVerdict.NotLinearizable, SearchChecker.Check([read]));
     }
 
-    /// <summary>Whoever knows no zxids cannot object: nobody was told when it took effect.</summary>
+    /// <summary>The search checker accepts this history, because without zxids an unanswered write may take effect at any time.</summary>
     [Fact]
-    public void A_write_nobody_knows_of_that_took_effect_behind_a_later_one_of_its_session_is_found_by_the_log()
+    public void The_zxid_checker_detects_an_unanswered_write_applied_out_of_session_order()
     {
         HistoryOperation late = new(1, [new Step(StepKind.Create, 0, 7)]) { Session = 1, Xid = 1, Called = 1 };
         HistoryOperation later = new(1, [new Step(StepKind.Create, 1, 8)]) { Session = 1, Xid = 2, Called = 5, Returned = 6, Zxid = 1, Versions = [0] };
@@ -130,11 +130,11 @@ public sealed class CheckerTests
     private static bool IsSet(HistoryOperation operation) =>
         operation is { IsKnown: true, Error: ErrorCode.Ok, Steps: [{ Kind: StepKind.Set }] };
 
-    /// <summary>A value of the register that another write had replaced, and told so, before the read was called.</summary>
+    /// <summary>A write to the register that an acknowledged write had overwritten before the read started.</summary>
     private static HistoryOperation? PastOf(List<HistoryOperation> operations, HistoryOperation read) => operations.Find(write =>
         IsSet(write) && write.Steps![0].Register == read.Register && SuccessorOf(operations, write) is { } next && next.Returned < read.Called);
 
-    /// <summary>The write that made the next version, if it was a single one and is known.</summary>
+    /// <summary>The next write to the register, if it is an acknowledged single set.</summary>
     private static HistoryOperation? SuccessorOf(List<HistoryOperation> operations, HistoryOperation write)
     {
         HistoryOperation? next = operations.Where(operation => operation is { IsWrite: true, Error: ErrorCode.Ok } && operation.Zxid > write.Zxid

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Histories;
 
-/// <summary>Lets one thing after the other happen to an ensemble; each is over, and all members serve, when the next begins.</summary>
+/// <summary>Injects one fault at a time into an ensemble, and waits until all members serve again before the next one.</summary>
 internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog log)
 {
     private readonly Random _random = new(seed);
@@ -24,7 +24,7 @@ internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog
                 await ensemble.RestartAsync(victim.Id, cancellationToken);
                 break;
             case 1:
-                // As long as the others wait for it, or longer.
+                // The pause may or may not outlast the other members' timeout.
                 await ensemble.PauseAsync(victim.Id, cancellationToken);
                 await PauseAsync(1_500, cancellationToken);
                 await ensemble.ResumeAsync(victim.Id);
@@ -51,6 +51,6 @@ internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog
         await PauseAsync(400, cancellationToken);
     }
 
-    /// <summary>How long a fault lasts is part of the experiment; nothing is waited for by this.</summary>
+    /// <summary>A random delay that is part of the fault. It does not wait for any event.</summary>
     private Task PauseAsync(int atMost, CancellationToken cancellationToken) => Task.Delay(_random.Next(atMost), cancellationToken);
 }

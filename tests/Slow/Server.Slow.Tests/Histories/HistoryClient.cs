@@ -9,12 +9,12 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Histories;
 
 /// <summary>
-/// One client that does one thing after the other at random and notes it. It goes to another server whenever its own is gone or does not
-/// answer, and keeps its session where it can.
+/// A client that runs random operations one at a time and records them. It moves to another server after a disconnect or timeout, and keeps
+/// its session if it can.
 /// </summary>
 internal sealed class HistoryClient(int number, int seed, IReadOnlyList<EmbeddedMember> members, Action<HistoryOperation> done)
 {
-    /// <summary>Registers; those with neighbouring numbers (0 and 1, 2 and 3) are changed together.</summary>
+    /// <summary>The number of registers. A multi changes a pair of them (0 and 1, 2 and 3, and so on).</summary>
     public const int Registers = 16;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -28,7 +28,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
     private long _seen;
     private long _lastValue;
 
-    /// <summary>Times that a session was taken to another server.</summary>
+    /// <summary>How often the client has resumed its session on a new connection.</summary>
     public int Moves { get; private set; }
 
     public static string PathOf(int register) => $"/r{register}";
@@ -45,7 +45,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
             else
                 await WriteAsync(NextSteps());
 
-            // A fast machine would be through before anything has happened to the servers.
+            // Without this delay, a fast machine would finish before the first fault.
             await Task.Delay(_random.Next(6), CancellationToken.None);
         }
 
@@ -190,7 +190,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
         }
         catch (Exception e) when (IsOrdinary(e))
         {
-            // A read without a reply says nothing.
+            // A read without a reply does not constrain the history.
             Disconnect();
         }
     }

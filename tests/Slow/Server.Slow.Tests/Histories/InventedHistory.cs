@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tests.Histories;
 
 /// <summary>
-/// A history that is right by construction: every operation takes effect at one moment between call and return, except plain reads, which may
-/// see a past that their session has not gone beyond.
+/// A history that is valid by construction: every operation takes effect at one instant between its call and its return. Reads without a
+/// sync may be stale, but never older than what their session has seen.
 /// </summary>
 internal sealed class InventedHistory
 {

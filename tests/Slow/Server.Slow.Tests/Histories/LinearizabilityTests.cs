@@ -4,8 +4,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Histories;
 
 /// <summary>
-/// What clients of an ensemble are told while its members are killed, paused, stopped and cut off: writes and synced reads in one order that
-/// fits real time, plain reads in the order of their session.
+/// Checks client histories while members are killed, paused, stopped and partitioned. Writes and synced reads must be linearizable, and
+/// other reads must follow session order.
 /// </summary>
 public sealed class LinearizabilityTests(ITestOutputHelper output)
 {
@@ -16,7 +16,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
     private static int FirstSeed => ProofScale.Of("COORDINATION_FIRST_HISTORY", 1, 1, 1);
 
     [Fact]
-    public async Task Writes_and_synced_reads_are_linearizable_and_plain_reads_keep_the_order_of_their_session()
+    public async Task Writes_and_synced_reads_are_linearizable_and_plain_reads_follow_session_order()
     {
         (int open, int done) = (0, 0);
         for (int seed = FirstSeed; seed < FirstSeed + Histories; seed++)
@@ -37,7 +37,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
             (open, done) = (open + withoutReply, done + inLog);
         }
 
-        // Writes that may have been carried out or not are what makes histories hard to judge.
+        // The histories must include writes with an unknown outcome, because those are the hard cases.
         if (Histories * Operations >= 5_000)
             Assert.True(open >= 10 && done > 0 && done < open, $"{open} writes without a reply, of which {done} are in the log");
     }

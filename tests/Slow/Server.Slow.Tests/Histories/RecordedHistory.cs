@@ -6,12 +6,15 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Histories;
 
-/// <summary>A history of clients of an ensemble to which things happen, and what its log says in the end.</summary>
+/// <summary>A client history recorded under faults, together with the ensemble's final log.</summary>
 internal sealed class RecordedHistory
 {
     private const int Clients = 8;
 
-    /// <summary>A machine with time to spare goes on while a fault lasts; the search has its limit.</summary>
+    /// <summary>
+    /// Caps the history at this multiple of the requested length. A fast machine keeps adding operations during a fault, and the search
+    /// checker has a size limit.
+    /// </summary>
     private const int MostTimes = 3;
 
     private readonly ConcurrentQueue<HistoryOperation> _operations = new();
@@ -31,7 +34,7 @@ internal sealed class RecordedHistory
 
     public IReadOnlyList<HistoryOperation> Operations { get; private set; } = [];
 
-    /// <summary>The zxid of each request that is in the log, but for those that were refused because their client had gone on elsewhere.</summary>
+    /// <summary>The zxid of each logged request, except those rejected because their session had moved or expired.</summary>
     public Dictionary<(long Session, int Xid), long> Log { get; } = [];
 
     public int Epochs { get; private set; }

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tests.Histories;
 
-/// <summary>What a search has found.</summary>
 internal enum SearchVerdict
 {
     Linearizable,
@@ -11,17 +10,17 @@ internal enum SearchVerdict
 }
 
 /// <summary>
-/// The classic checker, which knows no zxids (Wing and Gong, with Lowe's memory of what was tried): it looks for an order of all linearizable
-/// operations that fits real time and every reply. Registers that no operation touches together are searched one component at a time.
+/// A linearizability checker that ignores zxids (Wing and Gong's algorithm with Lowe's memoization). It searches for an order of the
+/// linearizable operations that fits real time and every reply. Independent groups of registers are searched separately.
 /// </summary>
 internal static class SearchChecker
 {
-    /// <summary>Operations in one component, at most.</summary>
+    /// <summary>The maximum number of operations in one component.</summary>
     public const int MaxComponent = 2000;
 
     private const int MaxTried = 5_000_000;
 
-    /// <summary>Checks every component; the worst verdict counts.</summary>
+    /// <summary>Checks every component and returns the worst verdict.</summary>
     public static SearchVerdict Check(IReadOnlyList<HistoryOperation> history)
     {
         SearchVerdict worst = SearchVerdict.Linearizable;
@@ -33,7 +32,7 @@ internal static class SearchChecker
         return worst;
     }
 
-    /// <summary>Parts of the history that have no register in common; reads without a reply say nothing.</summary>
+    /// <summary>Splits the history into parts that share no register. Reads without a reply are omitted.</summary>
     public static IReadOnlyList<List<HistoryOperation>> Components(IReadOnlyList<HistoryOperation> history)
     {
         Dictionary<int, int> parents = [];
@@ -60,7 +59,7 @@ internal static class SearchChecker
         return register;
     }
 
-    /// <summary>A call or a return in the list of those that are not yet placed.</summary>
+    /// <summary>A call or return in the linked list of operations that are not linearized yet.</summary>
     private sealed class Entry(int operation, bool isCall)
     {
         public int Operation { get; } = operation;
@@ -150,7 +149,7 @@ internal static class SearchChecker
                     continue;
                 }
 
-                // Something has returned that could not be placed before: the last choice was wrong.
+                // An operation has returned without being linearized, so backtrack.
                 if (!done.TryPop(out (Entry Call, (long, int)[] State) choice))
                     return SearchVerdict.NotLinearizable;
                 state = choice.State;
@@ -164,7 +163,7 @@ internal static class SearchChecker
             return SearchVerdict.Linearizable;
         }
 
-        /// <summary>Whether the operation could have given its reply here, and what it leaves behind.</summary>
+        /// <summary>Whether the operation's reply is possible in this state. Also returns the next state.</summary>
         private bool TryApply(HistoryOperation operation, (long Value, int Version)[] state, out (long, int)[] next)
         {
             next = state;

@@ -3,17 +3,17 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tests.Histories;
 
 /// <summary>
-/// The exact checker: it believes the zxids, replays all writes in their order on a model and holds every reply against it, and the order
-/// against real time. Near-linear in the length of the history.
+/// An exact checker that trusts zxids. It replays the writes on a model in zxid order, checks every reply against the model, and checks the
+/// order against real time. It runs in near-linear time.
 /// </summary>
-/// <param name="history">What clients recorded.</param>
-/// <param name="log">Which zxid the log says that a request got, by session and number: tells what became of writes without a reply.</param>
+/// <param name="history">The operations that clients recorded.</param>
+/// <param name="log">The logged zxid of each request, by session and xid. It gives the outcome of writes without a reply.</param>
 internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IReadOnlyDictionary<(long Session, int Xid), long> log)
 {
     private readonly Dictionary<int, List<(long Zxid, long Value, int Version)>> _registers = [];
     private readonly List<string> _violations = [];
 
-    /// <summary>What is wrong with the history; nothing if it is right.</summary>
+    /// <summary>Returns the violations in the history.</summary>
     public IReadOnlyList<string> Check()
     {
         List<(long Zxid, HistoryOperation Write)> writes = [.. history
@@ -83,10 +83,7 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
         Require(fits, read, $"at its zxid there was {value} in version {version}");
     }
 
-    /// <summary>
-    /// Whatever returned before something was called has the smaller zxid: between writes, from a write to a synced read, and from any read
-    /// to a write.
-    /// </summary>
+    /// <summary>Checks that zxids follow real time: between writes, from a write to a synced read, and from any read to a write.</summary>
     private void CheckRealTime(List<(long Zxid, HistoryOperation Write)> writes)
     {
         List<(long Time, bool IsCall, long Zxid, HistoryOperation Operation)> events = [];
@@ -130,8 +127,8 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
     }
 
     /// <summary>
-    /// What a session asks for takes effect in that order. A write without a reply may do so at any time, but not behind a later one: it would have
-    /// come over a connection that its client had left.
+    /// Checks that each session's writes take effect in order. A write without a reply may take effect late, but not after a later write of
+    /// its session, because the client has abandoned its connection by then.
     /// </summary>
     private void CheckOrderOfSessions(List<(long Zxid, HistoryOperation Write)> writes)
     {

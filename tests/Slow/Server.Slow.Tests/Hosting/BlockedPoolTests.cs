@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The server serves on threads of its own. Alone, because it takes the pool from all.</summary>
+/// <summary>The server runs on its own threads. This test runs alone because it blocks the thread pool.</summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class BlockedPoolTests
 {
@@ -14,14 +14,14 @@ public sealed class BlockedPoolTests
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
         IPEndPoint endpoint = IPEndPoint.Parse(server.ConnectionString);
 
-        // Never disposed: the last of the blocked may look at it after the test.
+        // Never disposed, because a queued work item may use it after the test ends.
         ManualResetEventSlim release = new();
         ThreadPool.GetMinThreads(out int workers, out _);
         for (int i = 0; i < workers + 64; i++)
             ThreadPool.UnsafeQueueUserWorkItem(_ => release.Wait(), null);
         try
         {
-            // A thread of its own, and blocking calls: nothing here waits for the pool either.
+            // Use a dedicated thread and blocking calls, so that the test does not need the thread pool either.
             byte[] answer = new byte[4];
             Thread asking = new(() =>
             {

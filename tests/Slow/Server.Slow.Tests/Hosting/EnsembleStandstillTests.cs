@@ -16,9 +16,9 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
         _log.Dispose();
     }
 
-    /// <summary>It hears of them in the answers to its pings, and has asked nobody meanwhile.</summary>
+    /// <summary>The leader learns of session activity from ping replies, and sends no pings while it is paused.</summary>
     [Fact]
-    public async Task Sessions_at_a_follower_outlive_a_standstill_of_the_leader()
+    public async Task Sessions_at_a_follower_survive_a_pause_of_the_leader()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions
         {
@@ -27,13 +27,13 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
             Configure = static (_, options) => options.Ensemble.HeartbeatTimeout = TimeSpan.FromSeconds(10),
         });
 
-        // When a busy machine holds the client up, its session ends rightly, and the trial has shown nothing.
+        // If a busy machine delays the client, its session expires legitimately, so the trial is repeated.
         int trial = 1;
         while (!await OutlivesStandstillAsync(ensemble, trial))
             Assert.True(++trial <= 5, "The client was never in time.");
     }
 
-    /// <returns>False if the session has ended, and the client had been silent for half of its timeout.</returns>
+    /// <returns>False if the session expired after the client was silent for half of its timeout.</returns>
     private static async Task<bool> OutlivesStandstillAsync(EmbeddedEnsemble ensemble, int trial)
     {
         const int Timeout = 600;
@@ -52,7 +52,7 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
                 await BeatAsync(client);
             await ensemble.ResumeAsync(leader.Id);
 
-            // Now the leader looks after sessions again.
+            // The deletion shows that the leader is expiring sessions again.
             while (await onlooker.ReadAsync($"/gone-{trial}") is not null)
                 await BeatAsync(client);
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/here-{trial}", [])).Header.Error);
@@ -80,9 +80,9 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
         }
     }
 
-    /// <summary>As when their host is suspended: nobody was silent for longer than anybody else.</summary>
+    /// <summary>This happens when the host is suspended. No member has been silent for longer than the others.</summary>
     [Fact]
-    public async Task An_ensemble_that_stood_still_as_a_whole_keeps_its_leader()
+    public async Task An_ensemble_keeps_its_leader_after_all_members_pause_together()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions { TickTime = TimeSpan.FromMilliseconds(100), SyncLimit = 40 });
         EmbeddedMember leader = ensemble.Leader!;
@@ -98,7 +98,9 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
         Assert.Equal((leader, epoch), (ensemble.Leader, leader.Epoch));
     }
 
-    /// <summary>Makes a znode of a session that nobody goes on with: when it is gone, the leader has looked for sessions that have ended.</summary>
+    /// <summary>
+    /// Creates an ephemeral znode and abandons its session. The znode's deletion shows that the leader has checked for expired sessions.
+    /// </summary>
     private static async Task LeaveBehindAsync(EmbeddedMember member, string path, int timeout)
     {
         using RawClient client = await ConnectAsync(member, timeout);

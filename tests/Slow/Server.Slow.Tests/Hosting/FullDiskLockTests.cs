@@ -15,7 +15,7 @@ public sealed class FullDiskLockTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_lock_is_held_on_while_the_disk_is_full()
+    public async Task A_lock_stays_held_while_the_disk_is_full()
     {
         FailingDisk disk = new() { Room = Plenty };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -30,7 +30,8 @@ public sealed class FullDiskLockTests : IDisposable
         disk.Room = Scarce;
         await BecomesAsync(server, "405 ");
 
-        // Only heartbeats take transactions now, one in each fifth of the timeout, and without them the lock is lost a quarter of it before its end.
+        // Only heartbeats create transactions now, five per session timeout. Without them, the lock would be lost after three quarters of
+        // the timeout.
         long last = await LastAsync() + 5;
         await Eventually.HoldsAsync(
             async () => hold.HandleLostToken.IsCancellationRequested || await LastAsync() >= last, Hang.Limit, () => string.Join('\n', server.Log));

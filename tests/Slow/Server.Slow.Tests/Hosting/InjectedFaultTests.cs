@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// The operating system refuses a call of the real program: it ends with code 10, acknowledges nothing after the refusal, and the next
-/// start has everything it acknowledged before. strace plays the operating system.
+/// Uses strace to make system calls of the server process fail. The server must exit with code 10, acknowledge nothing after the failure,
+/// and recover every acknowledged write at its next start.
 /// </summary>
 public sealed class InjectedFaultTests : IDisposable
 {
@@ -18,7 +18,7 @@ public sealed class InjectedFaultTests : IDisposable
         ("ftruncate", "EIO", 8), ("pwrite64", "EIO", 90), ("fsync", "ENOSPC", 12),
     ];
 
-    // Otherwise the runtime maps its own memory through a file, and a refused ftruncate may be that one.
+    // Otherwise the runtime maps its memory through a file, and the injected failure could hit that file's ftruncate.
     private const string WithoutFilesOfTheRuntime = "DOTNET_EnableWriteXorExecute=0";
 
     private readonly TempDirectory _directory = new();
@@ -27,7 +27,7 @@ public sealed class InjectedFaultTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_call_that_fails_ends_the_program_before_anything_else_is_acknowledged()
+    public async Task A_failed_system_call_stops_the_server_before_another_write_is_acknowledged()
     {
         Peers.Require(Peer.Strace);
         await StartAndEndAsync();
@@ -43,9 +43,9 @@ public sealed class InjectedFaultTests : IDisposable
         Assert.True(_acknowledged.Count > 0);
     }
 
-    /// <summary>The system tells of what it could not write once: a sync of the file would succeed afterwards, whatever the error was.</summary>
+    /// <summary>The kernel reports a writeback error only once, so a later fsync would succeed.</summary>
     [Fact]
-    public async Task A_piece_of_a_snapshot_that_the_disk_did_not_take_ends_the_program()
+    public async Task A_writeback_error_in_a_snapshot_stops_the_server()
     {
         Peers.Require(Peer.Strace);
         await StartAndEndAsync(largeZnodes: 8);
@@ -53,7 +53,7 @@ public sealed class InjectedFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task A_transaction_costs_one_write_and_one_sync_and_changes_no_size()
+    public async Task A_transaction_costs_one_write_and_one_fsync_and_no_file_resize()
     {
         Peers.Require(Peer.Strace);
         await StartAndEndAsync();
@@ -69,7 +69,8 @@ public sealed class InjectedFaultTests : IDisposable
             await server.ExitCodeAsync();
         }
 
-        // The first record names the file; what follows stands in it under its own name. The start syncs the log before it once more.
+        // Count only the calls on the newest log under its final name, which it gets after the first record. Startup also fsyncs the
+        // previous log.
         string[] calls = [.. (await File.ReadAllLinesAsync(trace, TestContext.Current.CancellationToken))
             .Where(static line => line.Contains("/version-2/log.", StringComparison.Ordinal))];
         string written = LogOf(calls.Last(static line => line.Contains("pwrite64(", StringComparison.Ordinal)));
@@ -121,15 +122,15 @@ public sealed class InjectedFaultTests : IDisposable
     }
 
     /// <summary>
-    /// With one request at a time, nothing that is sent after the log's failure can be the answer to anything before it. strace counts the
-    /// calls of each thread for itself, so that other failures can stand before that one; where none is the log's, there is nothing to ask.
+    /// Checks that the server sends nothing after a log failure. Only one request is in flight, so a later send cannot be the reply to an
+    /// earlier write. strace counts calls per thread, so other failures may come first. If none is in the log, there is nothing to check.
     /// </summary>
     private static async Task RequireSilenceAsync(string trace, string what)
     {
         string[] lines = await File.ReadAllLinesAsync(trace, TestContext.Current.CancellationToken);
         Assert.True(Array.Exists(lines, IsInjected), $"{what}: it never came to that");
 
-        // A log that retention has removed, and whose room is given back, is not the one that answers rest on.
+        // Ignore failures in a purged log whose space is being released, because no reply depends on it.
         int failed = Array.FindIndex(lines, line => IsInjected(line) && Whole(line) is var call
             && call.Contains("log.", StringComparison.Ordinal) && !call.Contains("(deleted)", StringComparison.Ordinal));
         if (failed < 0)
@@ -142,7 +143,7 @@ public sealed class InjectedFaultTests : IDisposable
 
         static bool IsInjected(string line) => line.Contains("(INJECTED)", StringComparison.Ordinal);
 
-        // Where another thread's call came between, the file stands in the line in which the call began.
+        // If another thread interrupts a call, strace splits it into two lines, and only the first names the file.
         string Whole(string line) => !line.Contains(" resumed>", StringComparison.Ordinal)
             ? line
             : lines.TakeWhile(other => !ReferenceEquals(other, line)).Last(other =>

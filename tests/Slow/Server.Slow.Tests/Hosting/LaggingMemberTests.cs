@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A member is away while the others write more than they have in memory, and more snapshots than they keep.</summary>
+/// <summary>A member is down while the others write more than their in-memory history and retained snapshots cover.</summary>
 public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueSize = 100_000;
@@ -21,7 +21,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData(64L << 20, "Diff from")]
     [InlineData(0, "Snapshot from")]
-    public async Task It_gets_what_it_missed_from_the_log_as_far_as_that_is_kept_for_it(long budget, string way)
+    public async Task A_lagging_member_catches_up_from_the_log_only_within_the_retention_budget(long budget, string way)
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(
@@ -30,7 +30,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
             {
                 LoggerFactory = _log,
 
-                // Nothing here waits for these; one follower makes the quorum while all take snapshots without pause.
+                // Generous limits, because the quorum depends on one follower while both members write snapshots constantly.
                 SyncLimit = 150,
                 InitLimit = 300,
                 Configure = (_, options) => (options.SnapshotEvery, options.Ensemble.MaxLogForLagging) = (10, budget),
@@ -60,7 +60,9 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(ValueSize, (await reader.ReadAsync("/meanwhile99"))!.Length);
     }
 
-    /// <summary>Whether no snapshot that is kept needs the log behind a transaction any more.</summary>
+    /// <summary>
+    /// Whether all retained snapshots are newer than the log file that contains a transaction, and optionally that file is purged.
+    /// </summary>
     private static bool HasPassed(EmbeddedMember member, Zxid last, bool isPurged)
     {
         List<Zxid> snapshots = [];

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What other processes can do to the directories and files of a server.</summary>
+/// <summary>How other processes affect a server's directories and files.</summary>
 public sealed class OtherProcessTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -14,7 +14,7 @@ public sealed class OtherProcessTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_working_directory_that_is_gone_ends_neither_the_answer_nor_the_server()
+    public async Task A_deleted_working_directory_does_not_break_envi_or_the_server()
     {
         if (OperatingSystem.IsWindows())
             return;
@@ -32,7 +32,7 @@ public sealed class OtherProcessTests : IDisposable
     [Theory]
     [InlineData("log.100000001")]
     [InlineData("snapshot.100000001")]
-    public async Task A_named_pipe_among_the_files_is_refused_and_not_waited_for(string name)
+    public async Task A_named_pipe_among_the_data_files_is_rejected_without_blocking(string name)
     {
         string versions = Path.Combine(_directory.Path, "version-2");
         Directory.CreateDirectory(versions);
@@ -48,7 +48,7 @@ public sealed class OtherProcessTests : IDisposable
     }
 
     [Fact]
-    public void What_a_backup_has_linked_to_or_reads_is_left_as_it_is()
+    public void Purging_does_not_truncate_a_file_that_is_hard_linked_or_open()
     {
         string linked = Write("log.1", 5 << 20);
         string read = Write("log.2", 5 << 20);
@@ -64,9 +64,9 @@ public sealed class OtherProcessTests : IDisposable
         Assert.Equal(5 << 20, reader.Length);
     }
 
-    /// <summary>A child has a copy of every descriptor between fork and exec.</summary>
+    /// <summary>A child process has a copy of every descriptor between fork and exec.</summary>
     [Fact]
-    public async Task A_directory_is_free_at_once_though_processes_are_being_started()
+    public async Task A_directory_lock_is_released_immediately_while_child_processes_start()
     {
         Task starts = Task.Run(
             static () =>

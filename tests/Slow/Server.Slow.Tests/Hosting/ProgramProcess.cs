@@ -4,18 +4,18 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The standalone program in a process of its own, under whatever is to be put in front of it.</summary>
+/// <summary>The server executable in its own process, optionally run by a wrapper such as strace.</summary>
 internal sealed partial class ProgramProcess : IAsyncDisposable
 {
     private ProgramProcess(RunningProcess process) => Process = process;
 
-    /// <summary>The program, or what was put in front of it.</summary>
+    /// <summary>The server's process, or its wrapper's.</summary>
     public RunningProcess Process { get; }
 
-    /// <summary>Starts the program.</summary>
-    /// <param name="directory">Takes its configuration, and below <c>data</c> its files.</param>
-    /// <param name="lines">Configuration beside the usual.</param>
-    /// <param name="front">A program and its arguments, which runs the server; none runs it directly.</param>
+    /// <summary>Starts the server.</summary>
+    /// <param name="directory">Receives the configuration file and the <c>data</c> directory.</param>
+    /// <param name="lines">Additional configuration lines.</param>
+    /// <param name="front">An optional wrapper program and its arguments.</param>
     public static ProgramProcess Start(TempDirectory directory, string lines = "", params string[] front)
     {
         string file = directory.Combine("zoo.cfg");
@@ -26,8 +26,8 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         return new ProgramProcess(RunningProcess.Start(command[0], command[1..]));
     }
 
-    /// <summary>Waits until it serves.</summary>
-    /// <returns>Where, or null if it ended before.</returns>
+    /// <summary>Waits until the server serves.</summary>
+    /// <returns>The client endpoint, or null if the process exited first.</returns>
     public async Task<IPEndPoint?> ServesAsync()
     {
         try
@@ -38,7 +38,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         }
         catch (InvalidOperationException exception)
         {
-            // Its output ends a moment before the process does.
+            // The output closes shortly before the process exits.
             try
             {
                 await ExitCodeAsync();
@@ -52,7 +52,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for its end.</summary>
+    /// <summary>Waits for the process to exit.</summary>
     public async Task<int> ExitCodeAsync()
     {
         await Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);

@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The standalone program as an operator meets it: a process, signals and exit codes.</summary>
+/// <summary>The server executable as a process: signals and exit codes.</summary>
 [Trait("Category", "Gate")]
 public sealed partial class ProgramTests : IDisposable
 {
@@ -48,7 +48,7 @@ public sealed partial class ProgramTests : IDisposable
             {
                 ErrorCode error = (await client.CreateAsync($"/n{acknowledged:d6}", [1])).Header.Error;
 
-                // The write that was under way when the last round ended may be there: it was not acknowledged, nor refused.
+                // The write that was in flight at the last kill has an unknown outcome, so its znode may exist.
                 Assert.True(error is ErrorCode.Ok or ErrorCode.NodeExists, $"{error}");
                 acknowledged++;
             }
@@ -60,7 +60,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_start_on_the_directory_names_the_first_and_ends_with_code_3()
+    public async Task A_second_server_on_the_same_directory_names_the_first_and_exits_with_code_3()
     {
         (RunningProcess process, _) = await StartAsync();
         await using RunningProcess first = process;
@@ -74,7 +74,7 @@ public sealed partial class ProgramTests : IDisposable
     [InlineData("tickTime=never", 2)]
     [InlineData("server.1=a:1:2\nserver.2=a:1:3", 2)]
     [InlineData("clientPortAddress=192.0.2.77", 5)]
-    public async Task A_start_that_cannot_work_ends_with_its_code_and_says_why(string line, int code)
+    public async Task A_failed_start_exits_with_its_code_and_an_error_message(string line, int code)
     {
         await using RunningProcess server = Run(WriteConfiguration(line));
         await server.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
@@ -83,7 +83,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_log_ends_with_code_4_and_is_left_alone()
+    public async Task A_damaged_log_exits_with_code_4_and_is_named_in_the_error()
     {
         (RunningProcess process, IPEndPoint endpoint) = await StartAsync();
         await using (RunningProcess server = process)
@@ -107,7 +107,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task Strangers_who_take_every_socket_do_not_take_the_next_log_file()
+    public async Task A_connection_flood_leaves_file_descriptors_for_new_log_files()
     {
         if (!OperatingSystem.IsLinux())
             return;
@@ -124,11 +124,11 @@ public sealed partial class ProgramTests : IDisposable
             }
             catch (System.Net.Sockets.SocketException)
             {
-                // Turned away while it still connected.
+                // The server rejected the connection.
             }
         }
 
-        // Several logs and snapshots later.
+        // These writes create several logs and snapshots.
         for (int i = 0; i < 100; i++)
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/n{i}", [1])).Header.Error);
         strangers.ForEach(static stranger => stranger.Dispose());
@@ -136,9 +136,9 @@ public sealed partial class ProgramTests : IDisposable
         Assert.Equal(0, server.ExitCode);
     }
 
-    /// <summary>The runtime can be told to take the kernel for one without IPv6.</summary>
+    /// <summary>An environment variable makes the runtime behave as if the kernel had no IPv6.</summary>
     [Fact]
-    public async Task Where_there_is_no_IPv6_every_interface_is_every_one_of_IPv4()
+    public async Task Without_IPv6_the_server_listens_on_all_IPv4_interfaces()
     {
         if (!OperatingSystem.IsLinux())
             return;

@@ -15,7 +15,7 @@ public sealed class RealDiskFullTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task On_a_real_disk_that_fills_up_no_write_fails_and_writes_come_back_when_something_is_deleted()
+    public async Task A_full_disk_rejects_writes_at_the_reserve_and_accepts_them_after_space_is_freed()
     {
         const long reserve = 4 << 20;
         await using ProgramProcess program = StartOnItsOwnDisk("size=32m", $"coordination.diskReserveInKb={reserve >> 10}", others: 16 << 20);
@@ -26,7 +26,7 @@ public sealed class RealDiskFullTests : IDisposable
         int written = await WriteUntilRefusedAsync(client, 0);
         Assert.InRange(written, 50, 300);
         long free = new DriveInfo(inside).AvailableFreeSpace;
-        // What may still go after the mark: a look's budget, what the client has in flight, and the log's zeros ahead of itself.
+        // The reserve can be exceeded by the budget between two checks, the client's writes in flight and the log's preallocation.
         const long after = (64 << 10) + (8 * 100_000) + (512 << 10);
         Assert.True(free >= reserve - after - 65_536, $"{free} bytes are left of a reserve of {reserve}");
         for (int session = 0; session < 20; session++)
@@ -43,9 +43,9 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>It is full of values that were replaced: a snapshot takes their place, though nothing is written that would make one due.</summary>
+    /// <summary>The logs hold overwritten values. A snapshot lets the server purge them, although no write makes one due.</summary>
     [Fact]
-    public async Task On_a_real_disk_that_fills_up_with_logs_writes_come_back_and_nobody_deletes_anything()
+    public async Task A_disk_full_of_logs_accepts_writes_again_without_an_operator()
     {
         await using ProgramProcess program = StartOnItsOwnDisk("size=32m");
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());
@@ -59,9 +59,9 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>A snapshot takes more than it makes room for, and yet writes come back by it.</summary>
+    /// <summary>The snapshot is larger than the logs that it replaces, but writes must still resume.</summary>
     [Fact]
-    public async Task On_a_real_disk_that_a_log_fills_up_which_is_smaller_than_the_tree_writes_come_back_too()
+    public async Task A_disk_filled_by_a_log_smaller_than_the_tree_accepts_writes_again()
     {
         await using ProgramProcess program = StartOnItsOwnDisk("size=64m", $"coordination.diskReserveInKb={16 << 10}", others: 34 << 20);
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());
@@ -80,16 +80,16 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>The present log could go on, but not the next one, nor the first of the next start.</summary>
+    /// <summary>The current log could still grow, but neither a log roll nor a restart could create a file.</summary>
     [Fact]
-    public async Task On_a_real_disk_that_takes_no_more_files_writes_are_refused_until_it_does()
+    public async Task A_disk_without_free_inodes_rejects_writes_until_inodes_are_freed()
     {
         await using ProgramProcess program = StartOnItsOwnDisk("size=32m,nr_inodes=64");
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());
         using RawClient client = await RawClient.ConnectAsync(endpoint, 30_000);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1])).Header.Error);
 
-        // So much that a snapshot would make room, if it could be created.
+        // Write enough that a snapshot would free space, if its file could be created.
         for (int i = 0; i < 20; i++)
             Assert.Equal(ErrorCode.Ok, await SetAsync(client, i));
         string others = Path.Combine(DiskOf(program), "others");
@@ -108,9 +108,9 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>The program with a file system for its data, in a mount namespace that ends with it.</summary>
-    /// <param name="disk">Options of the file system.</param>
-    /// <param name="lines">Of the configuration.</param>
+    /// <summary>Starts the server with its data on a tmpfs, in a mount namespace that ends with the process.</summary>
+    /// <param name="disk">The mount options.</param>
+    /// <param name="lines">Additional configuration lines.</param>
     /// <param name="others">Bytes that another program already uses, in the file <c>other</c>.</param>
     private ProgramProcess StartOnItsOwnDisk(string disk, string lines = "", int others = 0)
     {

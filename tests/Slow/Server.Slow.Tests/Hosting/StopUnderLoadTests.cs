@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// Stops and kills in the middle of everything: pipelined requests, connections that come and go, snapshots one after the other, and a disk
-/// whose speed makes the log change threads. What was acknowledged is there, in order, and every stop ends.
+/// Stops and kills a server during pipelined requests, reconnects and frequent snapshots, on a disk whose changing speed moves the log
+/// between threads. Every acknowledged write must survive, and every stop must complete.
 /// </summary>
 public sealed class StopUnderLoadTests : IDisposable
 {
@@ -30,7 +30,7 @@ public sealed class StopUnderLoadTests : IDisposable
     [InlineData(TransportKind.Streams, SyncStrategy.Thread)]
     [InlineData(TransportKind.Polling, SyncStrategy.InPlace)]
     [InlineData(TransportKind.Polling, SyncStrategy.Thread)]
-    internal async Task Whatever_was_acknowledged_survives_stops_and_kills_under_load(TransportKind transport, SyncStrategy sync)
+    internal async Task Acknowledged_writes_survive_stops_and_kills_under_load(TransportKind transport, SyncStrategy sync)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.Sync = sync;
@@ -57,11 +57,13 @@ public sealed class StopUnderLoadTests : IDisposable
         Assert.All(_acknowledged, static count => Assert.True(count > 0, "a writer never got a word"));
     }
 
-    /// <summary>The log goes to others, and is disposed of, while time still passes: an expiry then must not come into its way.</summary>
+    /// <summary>
+    /// Timers still fire while the stop hands the log to another thread and disposes it. A session expiry must not interfere.
+    /// </summary>
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_stop_is_no_failure_though_sessions_expire_all_the_time(TransportKind transport)
+    internal async Task A_stop_does_not_fault_while_sessions_expire(TransportKind transport)
     {
         int rounds = ProofScale.Of(5, 5, 15);
         for (int round = 0; round < rounds; round++)
@@ -83,7 +85,7 @@ public sealed class StopUnderLoadTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_loses_patience_with_a_stop_has_it_at_once_and_in_order()
+    public async Task A_stop_with_a_canceled_token_completes_cleanly()
     {
         FailingDisk disk = new() { Delay = static () => 20 };
         TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), disk, time: TimeProvider.System).WaitAsync(Hang.Limit);
@@ -96,7 +98,7 @@ public sealed class StopUnderLoadTests : IDisposable
         await again.ServesOthersAsync();
     }
 
-    /// <summary>Each is a transaction of its own, and on a slow disk one of them is always under way.</summary>
+    /// <summary>Each deletion is a separate transaction, so on a slow disk one is always in flight.</summary>
     [Fact]
     public async Task A_stop_does_not_wait_until_all_empty_containers_are_deleted()
     {
@@ -129,7 +131,7 @@ public sealed class StopUnderLoadTests : IDisposable
         Assert.InRange(left.As<GetChildrenResponse>().Children!.Count, Containers / 2, Containers);
     }
 
-    /// <summary>The load is on: so many bursts were written since this was last waited for, and everybody has had a part in it.</summary>
+    /// <summary>Waits until this many more bursts are written and every writer has an acknowledged write.</summary>
     private async Task WrittenAsync(int bursts)
     {
         for (int i = 0; i < bursts || _acknowledged.Contains(0); i++)
@@ -161,18 +163,18 @@ public sealed class StopUnderLoadTests : IDisposable
                 for (int burst = 0; burst < 5; burst++)
                     await BurstAsync(client, path, number);
 
-                // The connection goes with requests on their way.
+                // Close the connection with requests in flight.
                 using FrameBuffer bytes = Burst(path, _acknowledged[number]);
                 await client.SendBytesAsync(bytes.WrittenMemory);
             }
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
         {
-            // The server is gone.
+            // The server has stopped.
         }
     }
 
-    /// <summary>Writes and reads in turn, all of them sent at once: each read sees exactly the write before it.</summary>
+    /// <summary>Pipelines alternating writes and reads. Each read must see exactly the preceding write.</summary>
     private async Task BurstAsync(RawClient client, string path, int number)
     {
         int from = _acknowledged[number];

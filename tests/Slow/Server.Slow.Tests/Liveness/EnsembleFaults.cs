@@ -10,7 +10,7 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 /// <summary>Faults for ensembles of real processes, and a writer that waits for them to recover.</summary>
 internal static class EnsembleFaults
 {
-    /// <summary>Shorter than the tick of 60 s that the failover tests set, so a recovery that waits for a tick fails.</summary>
+    /// <summary>Shorter than the 60 s tick of the failover tests, so a recovery that waits for a tick fails.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(50);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -19,7 +19,7 @@ internal static class EnsembleFaults
     public static int QuorumPortOf(this ProgramEnsemble ensemble, ProgramMember member) =>
         int.Parse(ensemble.Lines[(int)member.Id - 1].Split(':')[1], CultureInfo.InvariantCulture);
 
-    /// <summary>Restarts the ensemble so that members look for each other's quorum ports at other ports.</summary>
+    /// <summary>Restarts the ensemble with the members' quorum ports redirected to other ports.</summary>
     /// <returns>The leader.</returns>
     public static async Task<ProgramMember> RedirectAsync(this ProgramEnsemble ensemble, Dictionary<ProgramMember, int> ports)
     {

@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Slow.Tests.Liveness;
 
 /// <summary>
-/// A quorum that can talk serves again. A tick lasts a minute, which is longer than these tests wait, so <c>initLimit</c> and
+/// A connected quorum resumes service. A tick lasts a minute, which is longer than these tests wait, so <c>initLimit</c> and
 /// <c>syncLimit</c> cannot be what ends the outage. The length of each outage is reported, not asserted.
 /// </summary>
 public sealed class FailoverTests

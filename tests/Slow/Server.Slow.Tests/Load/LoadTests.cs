@@ -7,11 +7,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Load;
 
-/// <summary>The numbers that no process has sockets for, on the pure replica: what one request may make all others wait.</summary>
+/// <summary>
+/// Tests the replica without sockets, at sizes that a process could not reach with them, to see how long one request delays the others.
+/// </summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class LoadTests
 {
-    /// <summary>What one request may take from the others. The machine may be busy; the figures printed are what counts.</summary>
+    /// <summary>A generous limit for one request, because the machine may be busy. The reported times are the real result.</summary>
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(10);
 
     private readonly ReplicaDriver _driver = new();
@@ -70,7 +72,7 @@ public sealed class LoadTests
         Assert.Equal(lost.Select(static client => client.SessionId), back.Select(static client => client.ReadConnectResponse().SessionId));
         Assert.Equal(count, witness.Stat("/sessions").NumChildren);
 
-        // In batches: so many ends at once would be too much for one turn's log.
+        // Sessions expire in batches, because so many closes would be too much for one iteration's log batch.
         int turns = 1;
         TimeSpan expiring = Work(() =>
         {
@@ -95,7 +97,7 @@ public sealed class LoadTests
         client.Made("/parent");
         TimeSpan filling = Time(() => InMultis(client, count, static i => new MultiOperation(OpCode.Create2, Child(i), [], Acl.Open)));
 
-        // What all others wait for is the making of the answer; sending it goes on beside them.
+        // Other clients wait only while the response is built. It is sent concurrently.
         TimeSpan listing = Time(() => client.Send(OpCode.GetChildren, new GetChildrenRequest("/parent", false)));
         TimeSpan again = Time(() => client.Send(OpCode.GetChildren, new GetChildrenRequest("/parent", false)));
         Reply list = client.Next();
@@ -125,12 +127,12 @@ public sealed class LoadTests
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.Delete)]
     [InlineData(OpCode.SetData)]
-    public void A_multi_as_large_as_a_frame_is_done_or_undone_in_no_more_time_than_its_size_deserves(OpCode type)
+    public void A_multi_that_fills_a_frame_is_applied_or_rolled_back_within_the_time_limit(OpCode type)
     {
         TestClient client = _driver.Connect(40_000);
         client.Made("/a");
 
-        // As many as fit into a frame of 1 MiB.
+        // As many operations as fit in a frame of 1 MiB.
         int count = type switch { OpCode.Create => 17_000, OpCode.Delete => 24_000, OpCode.Check => 55_000, _ => 45_000 };
         var operations = Enumerable.Range(0, count).Select(i => type switch
         {
@@ -153,7 +155,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    public void Ten_times_the_watches_of_a_session_and_all_the_watches_of_a_server()
+    public void Watch_limits_per_session_and_per_server_are_enforced_and_bound_memory()
     {
         int perSession = ProofScale.Of(quick: 10_000, middle: 20_000, full: 100_000);
         int sessions = ProofScale.Of(quick: 20, middle: 20, full: 100);
@@ -187,7 +189,7 @@ public sealed class LoadTests
         return Stopwatch.GetElapsedTime(started);
     }
 
-    /// <summary>The processor time of something long, which a busy machine interrupts often.</summary>
+    /// <summary>Measures CPU time, because a busy machine often interrupts a long action.</summary>
     private static TimeSpan Work(Action action)
     {
         TimeSpan before = Environment.CpuUsage.TotalTime;
@@ -207,7 +209,7 @@ public sealed class LoadTests
 
     private static void Report(string line) => TestContext.Current.SendDiagnosticMessage("{0}", line);
 
-    /// <summary>A connection with a session and a persistent watch, and nothing else that would take time.</summary>
+    /// <summary>Creates a minimal connection with a session and a persistent watch.</summary>
     private ClientLink Watching(string path, long id)
     {
         var link = new ClientLink(id, new IPEndPoint(IPAddress.Loopback, 1));

@@ -94,7 +94,7 @@ internal sealed class CappedServers : IAsyncDisposable
                 string?[] zxids = await Task.WhenAll(running.Select(server => ReadAsync(server, "srvr", "Zxid: ")));
                 leader = Array.FindIndex(modes, static mode => mode is "leader" or "standalone");
 
-                // A new leader reports the start of its epoch, which is no transaction.
+                // A new leader reports the start of its epoch, which is not a transaction.
                 return leader >= 0 && Array.TrueForAll(modes, static mode => mode is not null)
                     && (zxids[leader]?.EndsWith("00000000", StringComparison.Ordinal) == true
                         || Array.TrueForAll(zxids, zxid => zxid == zxids[leader]));

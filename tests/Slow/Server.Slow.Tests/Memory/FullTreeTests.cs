@@ -36,7 +36,7 @@ public sealed class FullTreeTests
             }
         }
 
-        // More cycles than one share holds.
+        // More lock cycles than one session's share of the growth reserve could hold.
         for (int i = 0; i < 200; i++)
             await (await other.CreateLock("/locks/orders/1").AcquireAsync(Hang.Limit, Cancellation)).DisposeAsync();
         await using IServiceRegistration service = other.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });

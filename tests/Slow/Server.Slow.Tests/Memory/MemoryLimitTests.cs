@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Memory;
 
-/// <summary>Server processes with a limited heap survive a full tree, a paused follower, and crowds of writers and readers.</summary>
+/// <summary>Server processes with a limited heap survive a full tree, a paused follower, and many concurrent writers and readers.</summary>
 public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const int Megabyte = 1_000_000;
@@ -99,7 +99,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
 
     /// <summary>The clients send more than the heap holds, while the follower that every commit needs is paused.</summary>
     [Fact]
-    public async Task Crowd_of_large_writers_is_slowed_to_the_pace_of_the_quorum()
+    public async Task Many_large_writers_are_slowed_to_the_pace_of_the_quorum()
     {
         const int Pipelined = 3;
         CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192);
@@ -141,7 +141,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     /// ran without a write in between. The longest write is reported, not asserted.
     /// </summary>
     [Fact]
-    public async Task Crowd_of_large_listings_is_served_between_writes()
+    public async Task Many_large_listings_are_interleaved_with_writes()
     {
         int children = ProofScale.Of(100_000, 100_000, 500_000);
         CappedServers servers = _servers = await CappedServers.StartAsync(3, ProofScale.Of(192, 192, 4096));

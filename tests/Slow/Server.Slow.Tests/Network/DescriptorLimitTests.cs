@@ -6,9 +6,9 @@ namespace Coordination.Server.Tests.Network;
 
 public sealed class DescriptorLimitTests
 {
-    /// <summary>The runtime has done so before a test runs, native code has nobody who does: here one is given back first.</summary>
+    /// <summary>The runtime raises the limit before a test runs, but Native AOT does not, so the test lowers it by one first.</summary>
     [Fact]
-    public async Task The_process_takes_as_many_descriptors_as_it_may()
+    public async Task The_process_raises_its_descriptor_limit_to_the_hard_limit()
     {
         if (!OperatingSystem.IsLinux())
             return;

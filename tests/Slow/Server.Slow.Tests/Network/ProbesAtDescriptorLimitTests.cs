@@ -81,7 +81,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
             _directory, $"maxClientCnxns=0\nmaxSessionTimeout=120000\n{settings}", "prlimit", $"--nofile={Descriptors}");
     }
 
-    /// <summary>Opens sessions up to the limit, and then silent connections, which must not use up the places for probes.</summary>
+    /// <summary>Opens sessions up to the limit, and then silent connections, which must not use up the slots for probes.</summary>
     private async Task<IPEndPoint> FillAsync(ProgramProcess server)
     {
         IPEndPoint endpoint = (await server.ServesAsync())!;

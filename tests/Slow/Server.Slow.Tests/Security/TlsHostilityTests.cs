@@ -9,14 +9,14 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>The port of TLS among strangers: the same bounds as on the plain port, and those of the handshake.</summary>
+/// <summary>The TLS port with misbehaving clients. It has the limits of the plaintext port, plus limits on the handshake.</summary>
 public sealed class TlsHostilityTests
 {
-    /// <summary>The head of a ClientHello that never goes on.</summary>
+    /// <summary>The start of a ClientHello that is never completed.</summary>
     private static readonly byte[] HalfHello = [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03];
 
     [Fact]
-    public async Task Plain_text_on_the_port_of_TLS_ends_the_connection()
+    public async Task Plaintext_on_the_TLS_port_closes_the_connection()
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         using RawClient client = await RawClient.DialAsync(world.Secure);
@@ -27,7 +27,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task TLS_on_the_plain_port_ends_the_connection()
+    public async Task TLS_on_the_plaintext_port_closes_the_connection()
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => world.DialAsync(null, world.Server.Endpoint));
@@ -35,7 +35,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task Who_falls_silent_within_a_handshake_is_cut()
+    public async Task A_client_that_stalls_during_the_handshake_is_disconnected()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4), TimeProvider.System);
         using RawClient silent = await RawClient.DialAsync(world.Secure);
@@ -47,7 +47,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task Half_handshakes_on_all_slots_lock_nobody_out()
+    public async Task Stalled_handshakes_in_all_slots_do_not_lock_out_other_clients()
     {
         const int Slots = 4;
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
@@ -59,7 +59,7 @@ public sealed class TlsHostilityTests
             silent.Add(client);
         }
 
-        // A slot is given up after a second at the latest; until then newcomers may be turned away.
+        // A stalled handshake can be evicted after one second. Until then, new connections may be rejected.
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
         bool served = false;
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
@@ -70,12 +70,12 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task A_handshake_that_the_hosts_own_code_breaks_is_reported_and_the_next_one_succeeds()
+    public async Task An_exception_in_the_handshake_callback_is_logged_and_the_next_handshake_succeeds()
     {
         int handshakes = -1;
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.ConfigureHandshake = _ =>
         {
-            // The one before the first is the trial when the certificates are loaded.
+            // Call 0 is the trial handshake that runs when the certificates are loaded.
             if (Interlocked.Increment(ref handshakes) == 1)
                 throw new InvalidOperationException("the host's own");
         });
@@ -87,7 +87,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public void A_slot_is_taken_from_the_oldest_that_has_had_its_chance()
+    public void The_oldest_handshake_is_evicted_only_after_its_grace_period()
     {
         FakeTimeProvider time = new();
         HandshakeSlots slots = new(2, time);
@@ -107,7 +107,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task Connections_count_together_on_both_ports()
+    public async Task The_connection_limit_counts_both_ports_together()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
@@ -121,7 +121,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task The_bounds_of_the_plain_port_hold_through_TLS()
+    public async Task The_limits_of_the_plaintext_port_apply_over_TLS()
     {
         FakeTimeProvider time = new();
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);
@@ -145,7 +145,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task Large_requests_and_replies_and_a_close_go_through_TLS()
+    public async Task Large_requests_and_replies_and_a_session_close_work_over_TLS()
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         byte[] large = new byte[900_000];
@@ -160,7 +160,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task Changed_certificates_are_used_and_broken_ones_are_not()
+    public async Task A_changed_certificate_is_reloaded_and_an_invalid_one_is_ignored()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, w) =>
         {

@@ -4,11 +4,11 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Simulator;
 
-/// <summary>What has gone wrong elsewhere, or could, played with some seeds each; docs/simulation.md tells what stands for what.</summary>
+/// <summary>Runs each scenario with several seeds. docs/simulation.md describes the scenarios.</summary>
 [Trait("Category", "Gate")]
 public sealed class ScenarioTests
 {
-    // So many seeds more may be needed until all that a scenario is about has happened.
+    // The number of extra seeds that a scenario may need to hit all its coverage probes.
     private const int More = 10;
 
     private static int Runs => ProofScale.Of(1, 1, 25);
@@ -19,7 +19,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Nothing_is_violated_where_this_happens(string name)
+    public void A_scenario_violates_no_invariant_and_hits_its_probes(string name)
     {
         Scenario scenario = Array.Find(Catalogue.All, scenario => scenario.Name == name)!;
         HashSet<string> missing = [.. scenario.Marks];
@@ -34,12 +34,12 @@ public sealed class ScenarioTests
     }
 
     [Fact]
-    public void Whatever_is_cut_between_three_servers_two_that_reach_each_other_go_on()
+    public void Two_connected_servers_make_progress_in_every_partition_of_three()
     {
         int seeds = ProofScale.Of(1, 1, 5);
         for (int i = 0; i < LinkStateCount; i++)
         {
-            // Any number of them is spread over all.
+            // The stride spreads a sample of any size over all link states.
             Scenario state = LinkStates.Of(i * 61 % LinkStates.Count);
             for (int seed = 1; seed <= seeds; seed++)
             {

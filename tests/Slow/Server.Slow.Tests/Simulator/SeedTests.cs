@@ -15,7 +15,7 @@ public sealed class SeedTests
         Tally.Run(1, (ulong)ProofScale.Of("COORDINATION_SIMULATION_SEEDS", Seeds, Seeds, 20_000), limit: null));
 
     [Fact]
-    public void Seeded_runs_break_no_rule_and_reach_the_coverage_probes()
+    public void Seeded_runs_violate_no_invariant_and_reach_the_coverage_probes()
     {
         Tally tally = Sample.Value;
         ProofReport.Line($"simulator: {tally}");

@@ -7,7 +7,9 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Apache's server on the directory of a member whose history was cut or replaced, also where the power failed in between.</summary>
+/// <summary>
+/// Starts Apache ZooKeeper on a member's directory after a log truncation or snapshot installation, including interrupted ones.
+/// </summary>
 public sealed class ApacheOpensMemberFilesTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -17,7 +19,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task After_a_truncation_it_ends_where_ours_ends()
+    public async Task After_a_truncation_Apache_recovers_the_same_zxid()
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -28,7 +30,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(7)]
-    public async Task In_the_middle_of_a_truncation_it_opens_what_ours_would(int operation)
+    public async Task After_an_interrupted_truncation_Apache_recovers_the_same_zxid(int operation)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -43,7 +45,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     [Theory]
     [InlineData(0x200000007)]
     [InlineData(0x100000019)]
-    public async Task After_an_installation_it_has_the_leaders_state(long installed)
+    public async Task After_a_snapshot_installation_Apache_recovers_the_leaders_state(long installed)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -58,11 +60,11 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
         await AssertOpensAsync(disk, $"0x{0x200000001 + (installed & 0xF) + 2:x}");
     }
 
-    /// <summary>Where the new state is beyond the old one, Apache's server too has one or the other at every moment.</summary>
+    /// <summary>If the new state is ahead of the old one, Apache also recovers one of the two after a crash at any point.</summary>
     [Theory]
     [InlineData(8)]
     [InlineData(10)]
-    public async Task In_the_middle_of_an_installation_it_opens_what_ours_would(int operation)
+    public async Task After_an_interrupted_snapshot_installation_Apache_recovers_the_same_zxid(int operation)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();

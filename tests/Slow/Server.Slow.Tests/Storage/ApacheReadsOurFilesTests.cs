@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Apache's own programs on files of ours.</summary>
+/// <summary>Runs Apache's tools and server on files that Coordination wrote.</summary>
 [Trait("Category", "Gate")]
 public sealed class ApacheReadsOurFilesTests : IDisposable
 {
@@ -17,7 +17,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task The_toolkits_read_logs_and_snapshots_without_complaint()
+    public async Task Apache_tools_read_the_logs_and_snapshots_without_errors()
     {
         Peers.Require(Peer.Apache);
         Write(PhysicalDisk.Instance, close: false);
@@ -38,16 +38,18 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Apaches_server_opens_our_directory(bool close)
+    public async Task Apache_opens_a_Coordination_data_directory(bool close)
     {
         Write(PhysicalDisk.Instance, close);
         await using ApacheServer server = await StartAsync();
         Assert.Contains("Zxid: 0x23", await server.AskAsync("srvr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
-    /// <summary>The data is cut down until the whole fits: what is logged then is some hundred bytes short of what Apache reads.</summary>
+    /// <summary>
+    /// The data shrinks until the server accepts the request. The logged record is then a few hundred bytes below Apache's limit.
+    /// </summary>
     [Fact]
-    public async Task Apaches_server_opens_a_log_with_the_longest_transaction()
+    public async Task Apache_opens_a_log_with_the_largest_transaction()
     {
         Peers.Require(Peer.Apache);
         await using (EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken))
@@ -67,7 +69,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task Apaches_server_opens_what_we_made_of_a_torn_write()
+    public async Task Apache_opens_a_log_that_was_repaired_after_a_torn_write()
     {
         SimulatedDisk disk = new();
         Write(disk, close: false);
@@ -75,7 +77,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
         {
             engine.AppendAndFlush(Entries.Batch(0x24, 1));
 
-            // The first operation of the next batch is its write: the power goes in the middle of it.
+            // Power fails during the next batch's write, which is its first operation.
             disk.CrashAt = disk.Operations + 1;
             Assert.Throws<SimulatedCrashException>(() => engine.AppendAndFlush(Entries.Batch(0x25, 30, zxid => Entries.Data(zxid, 300))));
         }

@@ -7,15 +7,14 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Every byte of a directory changed in three ways, every file cut at every length, every sector emptied or exchanged with another, every
-/// file missing, empty, or under another's name: the recorded state, an exact prefix where only an unacknowledged end may be missing, or a
-/// refusal that names a file. Never another state, never another exception.
+/// Corrupts a data directory in many ways: changed bytes, truncations, zeroed or swapped sectors, and missing, empty or misnamed files.
+/// Recovery must give the recorded state, a prefix that lacks only an unacknowledged tail, or an error that names a file.
 /// </summary>
 public sealed class FlipTests : IDisposable
 {
     private const int Sector = 512;
 
-    /// <summary>A start may take a few large buffers, but no length that was made up.</summary>
+    /// <summary>Recovery may allocate a few large buffers, but must not trust a corrupt length.</summary>
     private const long MaxMemory = 16 << 20;
 
     private readonly TempDirectory _directory = new();
@@ -35,14 +34,14 @@ public sealed class FlipTests : IDisposable
     [InlineData("plain")]
     [InlineData("restarted")]
     [InlineData("special")]
-    public void A_directory_of_Apaches_is_never_misread(string name) => Damage(new GoldenStates(name, Golden.Source(name)));
+    public void A_damaged_Apache_directory_is_never_misread(string name) => Damage(new GoldenStates(name, Golden.Source(name)));
 
     [Theory]
     [InlineData("empty", 0, 100_000, true)]
     [InlineData("one", 1, 100_000, false)]
     [InlineData("closed", 12, 100_000, true)]
     [InlineData("rolled", 90, 30, false)]
-    public async Task A_directory_of_ours_is_never_misread(string name, int writes, int snapshotEvery, bool inOrder)
+    public async Task A_damaged_Coordination_directory_is_never_misread(string name, int writes, int snapshotEvery, bool inOrder)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SnapshotEvery = snapshotEvery;
@@ -95,7 +94,7 @@ public sealed class FlipTests : IDisposable
         Assert.True(cases > 50);
     }
 
-    /// <summary>What carries data is changed byte by byte; so is the padding behind it at full scale; otherwise a sample of it.</summary>
+    /// <summary>Changes every byte of the data and the padding at full scale, and a sample of them otherwise.</summary>
     private int Flip(GoldenStates golden, string path, byte[] content, int end, int lastRecord)
     {
         int step = ProofScale.Of(Math.Max(1, end / 250), Math.Max(1, end / 500), 1);
@@ -110,7 +109,7 @@ public sealed class FlipTests : IDisposable
                 changed[offset] = (byte)value;
                 Outcome outcome = Open(golden, path, changed, $"byte {offset} of {path} is {value:x2}");
 
-                // What an interrupted write leaves is zeros, and nothing else.
+                // An interrupted write leaves only zeros.
                 bool mayBeTorn = offset >= lastRecord && value == 0;
                 Assert.True(outcome != Outcome.Prefix || mayBeTorn, $"byte {offset} of {path} as {value:x2} hid acknowledged transactions");
                 cases++;
@@ -134,7 +133,7 @@ public sealed class FlipTests : IDisposable
         return cases;
     }
 
-    /// <summary>A sector that reads as zeros is the trace of a torn write; that a prefix is left is what must be, whichever it is.</summary>
+    /// <summary>A zeroed sector looks like a torn write, so recovery may return any prefix.</summary>
     private int Sectors(GoldenStates golden, string path, byte[] content, int end)
     {
         int cases = 0;
@@ -168,7 +167,7 @@ public sealed class FlipTests : IDisposable
             cases += 2;
             foreach (string other in golden.Files.Keys.Append(Next(path)))
             {
-                // A snapshot without a digest says nothing about its transaction; its name is all there is, and trusted.
+                // A snapshot without a digest does not record its zxid, so recovery must trust its name.
                 if (other == path || !NamesItself(golden.Files[path]) || Path.GetFileName(other).Split('.')[0] != Path.GetFileName(path).Split('.')[0])
                     continue;
                 Open(golden, other, golden.Files[path], $"{path} stands under the name of {other} too");
@@ -214,6 +213,6 @@ public sealed class FlipTests : IDisposable
 
     private static long Number(string path) => Convert.ToInt64(Path.GetExtension(path)[1..], 16);
 
-    /// <summary>A name that nobody has, one transaction on.</summary>
+    /// <summary>The file name for the next zxid.</summary>
     private static string Next(string path) => $"{Path.Combine(Path.GetDirectoryName(path)!, Path.GetFileNameWithoutExtension(path))}.{Number(path) + 1:x}";
 }

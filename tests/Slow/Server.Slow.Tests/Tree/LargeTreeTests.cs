@@ -5,14 +5,14 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>Shapes in which work that grows with the tree would need minutes.</summary>
+/// <summary>Trees so large that an operation whose cost grows with the tree would take minutes.</summary>
 public sealed class LargeTreeTests
 {
     private readonly DataTree _tree = new();
     private long _zxid;
 
     [Fact]
-    public void Hundreds_of_thousands_of_children_of_one_parent_come_and_go()
+    public void Hundreds_of_thousands_of_children_of_one_parent_are_created_and_deleted()
     {
         const int count = 400_000;
         Make("/p");
@@ -21,7 +21,7 @@ public sealed class LargeTreeTests
             Make(PathOf(i), data);
         Assert.Equal(count, _tree.Find("/p")!.Value.ChildCount);
 
-        // From both ends and from the middle.
+        // Delete from both ends and from the middle.
         for (int i = 0; i < count / 4; i++)
         {
             Delete(PathOf(i));
@@ -37,7 +37,7 @@ public sealed class LargeTreeTests
     }
 
     [Fact]
-    public void The_same_names_below_many_parents_are_found_below_the_right_one()
+    public void Equal_names_under_many_parents_resolve_to_the_right_znode()
     {
         for (int parent = 0; parent < 300; parent++)
         {
@@ -54,9 +54,9 @@ public sealed class LargeTreeTests
     }
 
     [Fact]
-    public void Names_that_collide_under_simple_hashes_cost_no_more_than_others()
+    public void Many_names_with_the_same_Java_hash_code_are_created_and_found()
     {
-        // All of these are equal to String.hashCode of Java, and to any other hash that adds up characters times powers of 31.
+        // These names collide under Java's String.hashCode and any other polynomial hash with base 31.
         string[] collisions = [""];
         for (int i = 0; i < 16; i++)
             collisions = [.. collisions.SelectMany(static name => new[] { name + "Aa", name + "BB" })];
@@ -90,7 +90,7 @@ public sealed class LargeTreeTests
     }
 
     [Fact]
-    public void Much_that_is_created_during_a_snapshot_makes_no_slice_long()
+    public void Znodes_created_during_a_snapshot_are_skipped_in_bounded_slices()
     {
         Make("/p");
         TreeSnapshot snapshot = _tree.BeginSnapshot(new Zxid(_zxid), []);

@@ -5,13 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Ensembles of one of ours and two of Apache's servers.</summary>
+/// <summary>Ensembles of one Coordination server and two Apache servers.</summary>
 public sealed class ApacheEnsembleTests
 {
     [Theory]
     [InlineData(1, 2, 3, PeerState.Following)]
     [InlineData(9, 1, 2, PeerState.Leading)]
-    public async Task Ours_and_two_of_Apaches_have_one_tree_whoever_leads(long ours, long second, long third, PeerState role)
+    public async Task A_mixed_ensemble_replicates_one_tree_under_either_leader(long ours, long second, long third, PeerState role)
     {
         Dictionary<long, int> clientPorts = new() { [second] = LoopbackPort.Free(), [third] = LoopbackPort.Free() };
         QuorumConfiguration configuration = QuorumConfiguration.Parse(string.Join(
@@ -21,7 +21,7 @@ public sealed class ApacheEnsembleTests
         await ensemble.StartAsync();
         await using ApachePeer first = Start(second, clientPorts[second], configuration);
 
-        // Apache's two are a quorum by themselves, and might not wait for our vote.
+        // Two Apache servers are a quorum and might not wait for Coordination's vote, so start only one at first.
         await ServesAsync(member, first);
         await using ApachePeer other = Start(third, clientPorts[third], configuration);
         await ServesAsync(member, first, other);
@@ -36,7 +36,7 @@ public sealed class ApacheEnsembleTests
         await AllReadAsync(client, theirs, others);
         await WriteByAddressAsync(theirs);
 
-        // It comes back to what has happened meanwhile.
+        // The member must catch up after a restart.
         await member.KillAsync();
         using RawClient again = await ConnectAsync(clientPorts[second]);
         await EnsembleTests.CreateManyAsync(again, "meanwhile", 1_000);
@@ -63,7 +63,7 @@ public sealed class ApacheEnsembleTests
         }
     }
 
-    /// <summary>Apache's server sends what its client has proved in the order of a hash table, so its address is rarely the first of nine.</summary>
+    /// <summary>Apache forwards a client's identities in hash table order, so the IP address is rarely the first of the nine.</summary>
     private static async Task WriteByAddressAsync(RawClient client)
     {
         for (int i = 0; i < 8; i++)

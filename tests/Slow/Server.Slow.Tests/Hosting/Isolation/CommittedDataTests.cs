@@ -3,7 +3,7 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>A member whose committed transactions the leader lacks keeps them and stays out until an operator decides.</summary>
+/// <summary>A member whose committed transactions the leader lacks keeps them, and does not join until an operator decides.</summary>
 public sealed class CommittedDataTests
 {
     [Fact]

@@ -54,7 +54,7 @@ public sealed class DamagedMemberTests
             await run.ErrorAsync(Damaged, victim);
             await run.StayOutAsync(victim, lagging);
 
-            // A log that is only too short may be on a disk that is not mounted yet, so each start checks it again.
+            // A truncated log may only mean that its disk is not mounted yet, so each start checks it again.
             Assert.Equal(damage != Damage.TruncatedLog, files.NeedsResync);
             Assert.True(files.AcceptedEpoch >= acceptedEpoch);
             Assert.DoesNotContain("truncate -s", victim.Process.Output, StringComparison.Ordinal);
@@ -96,7 +96,7 @@ public sealed class DamagedMemberTests
     }
 
     [Fact]
-    public async Task A_member_with_a_full_quarantine_stays_out_until_the_operator_empties_it()
+    public async Task A_member_with_a_full_quarantine_does_not_join_until_the_operator_empties_it()
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["coordination.quarantineLimit"] = "1" };
         await using IsolationRun run = new(new() { Configuration = settings });

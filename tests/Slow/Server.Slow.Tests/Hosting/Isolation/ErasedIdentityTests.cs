@@ -14,7 +14,7 @@ public sealed class ErasedIdentityTests
     [InlineData(MemberKind.Released, false)]
     [InlineData(MemberKind.Released, true)]
     [InlineData(MemberKind.Apache, false)]
-    public async Task The_same_identity_returns(MemberKind older, bool isOnlyInOldFiles)
+    public async Task An_erased_identity_is_recovered_and_protected(MemberKind older, bool isOnlyInOldFiles)
     {
         await using IsolationRun run = new(new()
         {
@@ -53,7 +53,7 @@ public sealed class ErasedIdentityTests
     }
 
     [Fact]
-    public async Task An_upgrade_keeps_the_value_of_an_ensemble_that_never_had_an_identity()
+    public async Task An_upgrade_keeps_the_znode_data_of_an_ensemble_that_never_had_an_identity()
     {
         await using IsolationRun run = new(new() { Kinds = [MemberKind.Released, MemberKind.Released, MemberKind.Released] });
         await run.ServeAsync(run[1], run[2]);

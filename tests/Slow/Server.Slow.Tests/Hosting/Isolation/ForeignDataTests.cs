@@ -43,7 +43,7 @@ public sealed class ForeignDataTests
         await run.WriteAsync(leader, "second", 20);
         string identity = await run.IdentityAsync(healthy);
 
-        // The stranger and the remaining member are a majority, but must not elect a leader.
+        // The foreign member and the remaining member are a majority, but must not elect a leader.
         ProgramMember remaining = healthy.Single(member => member != leader);
         await leader.KillAsync();
         await run.WaitAsync(async () => await remaining.ModeAsync(Cancellation) is null, "a member serves without a quorum");

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>Three server processes, of which a test spoils one or two, and the writes that they have acknowledged.</summary>
+/// <summary>Three server processes and the writes that they have acknowledged. A test corrupts the data of one or two of them.</summary>
 internal sealed class IsolationRun : IAsyncDisposable
 {
     public const int LossAccepted = 711;
@@ -19,7 +19,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     public const int NoDigestQuorum = 746;
     public const int HistoryElsewhere = 747;
 
-    /// <summary>Long enough for several elections, so that a member that would serve has the chance to.</summary>
+    /// <summary>Long enough for several elections, so that a member that wrongly serves is noticed.</summary>
     private static readonly TimeSpan Observation = TimeSpan.FromSeconds(1);
 
     private readonly List<string> _acknowledged = [];

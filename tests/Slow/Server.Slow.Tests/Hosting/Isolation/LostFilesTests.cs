@@ -30,7 +30,7 @@ public sealed class LostFilesTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_member_whose_directory_was_deleted_exits_and_completes_no_quorum(bool isLeader)
+    public async Task A_member_whose_directory_was_deleted_exits_without_acknowledging_a_write(bool isLeader)
     {
         await using IsolationRun run = new();
         ProgramMember leader = await run.ServeAsync(run[1], run[2]);

@@ -3,7 +3,7 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>An operator who follows the log's advice ends with the history that was chosen.</summary>
+/// <summary>An operator who follows the log's advice ends up with the chosen history.</summary>
 public sealed class RepairProcedureTests
 {
     [Fact]
@@ -77,7 +77,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task A_wrong_tree_that_got_its_vote_back_and_its_copy_do_not_outvote_the_correct_one()
+    public async Task A_diverged_member_that_regained_its_vote_and_its_copy_do_not_outvote_the_correct_one()
     {
         await using IsolationRun run = new();
         (ProgramMember empty, ProgramMember wrong, ProgramMember right) = await run.ServeAllAsync();
@@ -140,7 +140,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task The_only_copy_is_neither_served_nor_given_up_after_emptied_members_elected_a_leader()
+    public async Task The_only_copy_is_neither_served_nor_discarded_after_emptied_members_elect_a_leader()
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["readonlymode.enabled"] = "true" };
         await using IsolationRun run = new(new() { Configuration = settings });

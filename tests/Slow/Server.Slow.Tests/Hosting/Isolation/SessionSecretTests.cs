@@ -19,7 +19,7 @@ public sealed class SessionSecretTests
         await run.ServeAllAsync();
         await AssertProtectedAsync(run, sessions);
 
-        // A replaced disk.
+        // Simulate a replaced disk.
         await IsolationRun.StopAsync(run[3]);
         Directory.Delete(Path.Combine(run[3].DataDirectory, "version-2"), recursive: true);
         File.Delete(Path.Combine(run[3].DataDirectory, "session-passwords"));

@@ -4,19 +4,18 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Elections among Apache's servers in which ours has a voice.</summary>
+/// <summary>Elections in which a Coordination server votes with Apache servers.</summary>
 public sealed class ApacheElectionTests
 {
     [Fact]
-    public async Task Ours_votes_with_two_of_Apaches_and_finds_their_leader_before_and_after_a_failure()
+    public async Task Coordination_votes_with_two_Apache_servers_and_finds_their_leader_before_and_after_a_failure()
     {
         await using var ours = new ElectingServer(1);
         await ours.ListenAsync();
         QuorumConfiguration configuration = ConfigurationOf(ours.Port);
         await using ApachePeer second = Start(2, configuration);
         await using ApachePeer third = Start(3, configuration);
-        // A start apart: who has no port yet is not waited for, and may be voted for by the others a moment later. A role that nobody
-        // plays the counterpart to is then given up.
+        // The servers start at different times, so an early election may choose a server that never leads. Repeat until the winner leads.
         ElectionOutcome outcome;
         do
             outcome = await ElectAsync(ours, configuration);
@@ -24,7 +23,7 @@ public sealed class ApacheElectionTests
         Assert.Equal(PeerState.Following, outcome.State);
         Assert.True(await (outcome.Vote.Leader == 3 ? second : third).IsInModeAsync("follower", Hang.Limit), $"{second}\n{third}");
 
-        // One of two is left; with our voice it is a majority. Our empty history is worse than its own.
+        // The remaining Apache server and this one are a majority. Apache wins, because this server's history is empty.
         await third.KillAsync();
         do
             outcome = await ElectAsync(ours, configuration);
@@ -35,7 +34,7 @@ public sealed class ApacheElectionTests
     [Theory]
     [InlineData(1)]
     [InlineData(9)]
-    public async Task Who_is_no_member_finds_the_leader_of_Apaches_whichever_side_opens_the_connection(long id)
+    public async Task A_non_member_finds_the_Apache_leader_whichever_side_opens_the_connection(long id)
     {
         QuorumConfiguration configuration = ConfigurationOf(null);
         await using ApachePeer second = Start(2, configuration);

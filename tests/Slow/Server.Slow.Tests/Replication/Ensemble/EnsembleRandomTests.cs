@@ -3,14 +3,16 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Clients of all members, while members crash, are cut off, come back, and hand leadership over: by chance, repeatable by its seed.</summary>
+/// <summary>
+/// Seeded random runs with clients on all members, while members crash, are partitioned, restart and transfer leadership.
+/// </summary>
 public sealed class EnsembleRandomTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 25)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Nothing_acknowledged_is_lost_and_no_client_goes_back_in_time(int seed)
+    public void No_acknowledged_write_is_lost_and_no_client_sees_an_older_zxid(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 3, observers: 1);
         Run run = new(world, new Random(seed));
@@ -21,7 +23,7 @@ public sealed class EnsembleRandomTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Nor_is_it_behind_observer_masters(int seed)
+    public void No_write_is_lost_and_no_client_sees_an_older_zxid_with_observer_masters(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 3, observers: 2, observerMasters: true);
         Run run = new(world, new Random(seed));
@@ -32,7 +34,7 @@ public sealed class EnsembleRandomTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Nor_is_it_while_members_come_and_go(int seed)
+    public void No_write_is_lost_and_no_client_sees_an_older_zxid_during_reconfigurations(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 3, observers: 1, spares: 2, observerMasters: seed % 2 == 0);
         Run run = new(world, new Random(seed));
@@ -92,7 +94,7 @@ public sealed class EnsembleRandomTests
                     Assert.NotNull(member.Replica!.State.Tree.Find(path));
             }
 
-            // Whoever is still connected is still served.
+            // Every client that is still connected must get a response.
             foreach (RandomClient client in _clients.Where(static client => client.IsOpen))
             {
                 client.Link.Send(OpCode.Exists, new ExistsRequest("/", false));
@@ -123,7 +125,7 @@ public sealed class EnsembleRandomTests
             client.Link.Send(OpCode.Create, new CreateRequest(path, [], Acl.Open, CreateMode.Persistent), client.LastXid);
         }
 
-        /// <summary>What was acknowledged to anybody before the sync was sent must be there behind it.</summary>
+        /// <summary>A read after a sync must see every write that was acknowledged before the sync was sent.</summary>
         private void ReadBehindSync()
         {
             if (_acknowledged.Count == 0 || Pick() is not { } client)
@@ -135,7 +137,7 @@ public sealed class EnsembleRandomTests
             client.Link.Send(OpCode.Exists, new ExistsRequest(path, false), client.LastXid);
         }
 
-        /// <summary>Somebody joins, leaves, or comes to be something else. Whether that can be at this moment the leader knows.</summary>
+        /// <summary>Adds a member, removes one or changes its role. The leader may reject the request.</summary>
         private void Reconfigure()
         {
             if (Pick() is not { } client)
@@ -189,7 +191,7 @@ public sealed class EnsembleRandomTests
 
     private sealed class RandomClient(TestClient link)
     {
-        /// <summary>In place of a path: whatever the answer is.</summary>
+        /// <summary>Replaces the path of a request for which any response is acceptable.</summary>
         public const string Any = "";
 
         private bool _isConnected;

@@ -5,8 +5,8 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// Local sessions that write, are upgraded, dropped, taken up again here and elsewhere, and read-only clients, while members crash, are cut off
-/// and hand over: by chance, repeatable by its seed.
+/// Seeded random runs with read-only clients and local sessions that write, upgrade, disconnect and reconnect to any member, while members
+/// crash, are partitioned and transfer leadership.
 /// </summary>
 public sealed class LocalSessionRandomTests
 {
@@ -14,7 +14,7 @@ public sealed class LocalSessionRandomTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_session_is_known_to_its_server_or_to_all_and_owns_what_was_acknowledged(int seed)
+    public void A_session_is_either_local_or_global_and_keeps_its_acknowledged_znodes(int seed)
     {
         ScriptedEnsemble world = new(
             seed,
