@@ -6,21 +6,21 @@ using System.Text;
 using Microsoft.Build.Utilities;
 
 /// <summary>
-/// Copies the sources of the server and plants the defects of a list in the copy, each behind its switch. What cannot be planted, because
-/// the text it replaces is not there exactly once, is left out and named in the class Missing, of which a test asks.
+/// Copies the server's source and plants the listed defects in the copy, each behind a switch. A defect whose original text does not occur
+/// exactly once is skipped and listed in the generated class Missing, which a test checks.
 /// </summary>
 public class PlantDefects : Task
 {
-    /// <summary>The folder of the lists.</summary>
+    /// <summary>The folder with the defect lists.</summary>
     public string Defects { get; set; }
 
-    /// <summary>The folder of the sources.</summary>
+    /// <summary>The folder with the server's source.</summary>
     public string Server { get; set; }
 
-    /// <summary>The folder of the copy.</summary>
+    /// <summary>The folder for the modified copy.</summary>
     public string Output { get; set; }
 
-    /// <summary>Copies and plants.</summary>
+    /// <summary>Writes the modified copy.</summary>
     public override bool Execute()
     {
         var texts = new Dictionary<string, string>();

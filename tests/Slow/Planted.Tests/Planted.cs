@@ -1,6 +1,6 @@
 namespace Coordination.Server;
 
-/// <summary>Which of the planted defects is active on this thread. Nothing of it exists in the product.</summary>
+/// <summary>Selects the planted defect that is active on this thread. The product does not contain this class.</summary>
 internal static class Planted
 {
     [ThreadStatic]

@@ -7,13 +7,13 @@ using Coordination.Testing;
 namespace Coordination.Planted.Tests;
 
 /// <summary>
-/// The tests of the simulator: the server with one defect at a time, which some run must find within a number of runs. A defect that
-/// survives means that the simulator is wrong, not that the server is right.
+/// Mutation tests for the simulator: it must find each planted server defect within a given number of runs. A surviving defect shows a gap
+/// in the simulator.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class PlantedTests
 {
-    /// <summary>What chance seldom comes to has a scenario that leads there.</summary>
+    /// <summary>The scenarios for defects that random runs rarely trigger.</summary>
     private static readonly Dictionary<int, Scenario> Directed = new()
     {
         [8] = EpochScenarios.HungFollowerAndObservers,
@@ -40,7 +40,7 @@ public sealed class PlantedTests
         [73] = StandaloneScenarios.BusyLock,
     };
 
-    /// <summary>Number, within how many runs it must be found, by which rules, and what it is.</summary>
+    /// <summary>Each defect's number, run limit, expected invariants and description.</summary>
     public static TheoryData<int, int, string, string> Defects
     {
         get
@@ -67,11 +67,11 @@ public sealed class PlantedTests
     public void Every_defect_is_planted() => Assert.Empty(Missing.Defects);
 
     [Fact]
-    public void Without_a_defect_nothing_is_found() => Assert.Null(new SimulationRun(1).Run().Failure);
+    public void A_run_without_a_defect_violates_no_invariant() => Assert.Null(new SimulationRun(1).Run().Failure);
 
     [Theory]
     [MemberData(nameof(Defects))]
-    public void A_planted_defect_is_found(int number, int within, string rules, string what)
+    public void A_planted_defect_is_found_within_its_run_limit(int number, int within, string rules, string what)
     {
         int budget = ProofScale.Of("COORDINATION_PLANTED_RUNS", within, within, within);
         (int runs, string? found, string others) = Find(number, rules, budget);
@@ -82,7 +82,7 @@ public sealed class PlantedTests
     }
 
     [Fact]
-    public void A_run_that_fails_is_made_small()
+    public void The_shrinker_minimizes_a_failing_run()
     {
         ulong seed = (ulong)Find(2, "", 300).Runs;
         Server.Planted.Active = 2;
@@ -99,10 +99,10 @@ public sealed class PlantedTests
         }
     }
 
-    /// <param name="number">The defect.</param>
-    /// <param name="rules">What counts; all if there are none.</param>
-    /// <param name="budget">How many runs there may be.</param>
-    /// <returns>The run that found it, what was seen, and the other rules that were broken before.</returns>
+    /// <param name="number">The number of the defect.</param>
+    /// <param name="rules">The invariants that count as finding it; empty for all.</param>
+    /// <param name="budget">The maximum number of runs.</param>
+    /// <returns>The run that found the defect, its violation, and the other invariants that earlier runs violated.</returns>
     private static (int Runs, string? Found, string Others) Find(int number, string rules, int budget)
     {
         SortedSet<string> others = new(StringComparer.Ordinal);
