@@ -16,7 +16,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
     [InlineData(Target.PortableWithoutFileLocking, Target.PortableWithoutFileLocking)]
     [InlineData(Target.LinuxWithoutStatx, Target.LinuxWithoutStatx)]
     [InlineData(Target.Wine, Target.Wine)]
-    public async Task A_second_process_is_refused_until_the_first_is_killed_and_then_finds_its_data(Target first, Target second)
+    public async Task A_second_process_is_refused_until_the_first_is_killed_and_then_recovers_its_data(Target first, Target second)
     {
         string data = Launcher.PathOn(first, _directory.Path);
         await using (RunningProcess owner = await launcher.StartAsync(first, Application.Probe, "serve", data))
