@@ -18,7 +18,7 @@ public sealed class LayeringTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void A_project_references_only_what_the_drawing_allows(string project, string allowed)
+    public void A_project_references_only_its_allowed_dependencies(string project, string allowed)
     {
         var references =
             from reference in XDocument.Load(Path.Combine(Repository.Root, $"src/{project}/{project}.csproj")).Descendants("ProjectReference")
@@ -28,7 +28,7 @@ public sealed class LayeringTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void An_assembly_uses_only_what_the_drawing_allows(string project, string allowed)
+    public void An_assembly_uses_only_its_allowed_dependencies(string project, string allowed)
     {
         const string prefix = "Coordination.";
         var used =
@@ -39,7 +39,7 @@ public sealed class LayeringTests
     }
 
     [Fact]
-    public void Every_project_and_every_folder_of_the_server_stands_in_the_drawing()
+    public void Every_project_and_server_folder_is_listed_in_the_architecture_tables()
     {
         Assert.Equal(Names("src"), Repository.Table(Document, "project").Select(row => row[0]).Order(StringComparer.Ordinal));
         Assert.Subset(
@@ -49,7 +49,7 @@ public sealed class LayeringTests
 
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_folder_of_the_server_uses_only_what_the_drawing_allows(string folder, string allowed)
+    public void A_server_folder_uses_only_its_allowed_dependencies(string folder, string allowed)
     {
         HashSet<string> permitted = [folder, .. Repository.Words(allowed)];
         var violations =
@@ -79,7 +79,7 @@ public sealed class LayeringTests
 
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_file_of_the_server_lives_in_the_namespace_of_its_folder(string folder, string allowed)
+    public void A_server_file_uses_the_namespace_of_its_folder(string folder, string allowed)
     {
         _ = allowed;
         var strangers =

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>
-/// The pure folders are a deterministic machine: no tasks, threads, locks, clocks, chance, files, sockets or loggers, and nothing that
-/// depends on the order of a hash table. Time comes in as an argument, effects go out as values.
+/// The pure folders must be deterministic: no tasks, threads, locks, clocks, randomness, files, sockets or loggers, and no dependence on
+/// the order of a hash table. They take time as an argument and return effects as values.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class PureFolderTests
@@ -48,7 +48,7 @@ public sealed class PureFolderTests
 
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_pure_folder_uses_nothing_of_the_world(string folder)
+    public void A_pure_folder_uses_no_IO_threading_clock_or_random_API(string folder)
     {
         var violations =
             from file in ServerCompilation.Folder(folder)
@@ -61,7 +61,7 @@ public sealed class PureFolderTests
 
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_pure_folder_neither_waits_nor_locks(string folder)
+    public void A_pure_folder_uses_no_async_lock_or_volatile_keyword(string folder)
     {
         SyntaxKind[] keywords = [SyntaxKind.AsyncKeyword, SyntaxKind.AwaitKeyword, SyntaxKind.LockKeyword, SyntaxKind.VolatileKeyword];
         var violations =
@@ -72,10 +72,10 @@ public sealed class PureFolderTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>A loop over a hash table is allowed where a comment on it says why its order cannot be seen ("order:").</summary>
+    /// <summary>A loop over a hash table needs a comment that contains "order" and explains why the order does not matter.</summary>
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_loop_over_a_hash_table_says_why_its_order_cannot_be_seen(string folder)
+    public void A_loop_over_a_hash_table_has_a_comment_about_its_order(string folder)
     {
         var violations =
             from file in ServerCompilation.Folder(folder)
@@ -87,7 +87,7 @@ public sealed class PureFolderTests
     }
 
     [Fact]
-    public void The_rules_bite()
+    public void The_checks_recognize_banned_symbols_and_hash_tables()
     {
         Assert.NotNull(Banned(Symbol("System.Threading.Tasks.Task")));
         Assert.NotNull(Banned(Symbol("System.IO.File")));

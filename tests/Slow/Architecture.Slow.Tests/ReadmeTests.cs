@@ -6,11 +6,11 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>What a reader pastes from the first page compiles against the packages as they are.</summary>
+/// <summary>The examples in the README and the getting-started guide compile against the current packages.</summary>
 [Trait("Category", "Gate")]
 public sealed partial class ReadmeTests
 {
-    /// <summary>What a project of the Web SDK imports without being told.</summary>
+    /// <summary>The implicit usings of a Web SDK project.</summary>
     internal const string WebUsings =
         "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;"
         + "global using System.Net.Http; global using System.Net.Http.Json; global using System.Threading;"

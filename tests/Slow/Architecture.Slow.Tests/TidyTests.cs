@@ -33,12 +33,12 @@ public sealed class TidyTests
     }
 
     [Fact]
-    public void Types_are_short_with_their_partials_summed() => Assert.Equal(
+    public void Types_are_short_including_all_their_partials() => Assert.Equal(
         Allowed("type"),
         Types().Select(static type => (type.Key, Lines: type.Sum(LinesOf)))
             .Where(static type => type.Lines > LongestType).ToDictionary(StringComparer.Ordinal));
 
-    /// <summary>Options and other bags of named values are not state that one class has to keep consistent, so only fields count.</summary>
+    /// <summary>Only fields count, because the properties of an options class are not state that must be kept consistent.</summary>
     [Fact]
     public void Types_have_few_fields() => Assert.Equal(
         Allowed("fields"),
@@ -95,7 +95,7 @@ public sealed class TidyTests
     }
 
     [Fact]
-    public void Nothing_is_left_to_do_in_a_comment()
+    public void Comments_contain_no_markers_of_unfinished_work()
     {
         string[] words = ["TO" + "DO", "FIX" + "ME", "HA" + "CK"];
         var violations =
@@ -111,9 +111,12 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>It would let code escape a simulated scheduler; public members leave the caller's context once instead.</summary>
+    /// <summary>
+    /// Leaving the context at each await would let code escape a simulated scheduler. Public members leave the caller's context once
+    /// instead.
+    /// </summary>
     [Fact]
-    public void The_client_and_the_recipes_never_configure_awaits()
+    public void The_client_and_the_recipes_never_call_ConfigureAwait_false()
     {
         var violations =
             from file in Repository.Sources("src/Client", "src/Recipes")
@@ -124,9 +127,9 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>Otherwise whoever completes a source runs strangers' code in the middle of its own.</summary>
+    /// <summary>Otherwise, completing a source runs arbitrary continuations inline.</summary>
     [Fact]
-    public void Completion_sources_run_their_continuations_elsewhere()
+    public void Completion_sources_run_their_continuations_asynchronously()
     {
         var violations =
             from file in Repository.Sources("src")
@@ -137,9 +140,9 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>.NET 10 reports success when the system's flush has failed.</summary>
+    /// <summary>.NET 10 reports success even if the fsync has failed.</summary>
     [Fact]
-    public void Nothing_trusts_the_platforms_flush_to_disk()
+    public void Source_code_never_calls_the_runtimes_flush_to_disk()
     {
         var violations =
             from file in Repository.Sources("src")
@@ -179,7 +182,7 @@ public sealed class TidyTests
         return span.EndLinePosition.Line - span.StartLinePosition.Line + 1;
     }
 
-    /// <summary>The length of a declaration without its documentation and attributes.</summary>
+    /// <summary>The span of a declaration without its documentation and attributes.</summary>
     private static Microsoft.CodeAnalysis.Text.TextSpan TextOf(SyntaxNode member)
     {
         SyntaxNode? lastAttribute = member.ChildNodes().OfType<AttributeListSyntax>().LastOrDefault();
@@ -205,7 +208,7 @@ public sealed class TidyTests
         _ => "",
     };
 
-    /// <summary>What may exceed a limit, each with its exact present length: the list can only shrink.</summary>
+    /// <summary>The exceptions to a limit. Each states its exact current size, so it cannot grow unnoticed.</summary>
     private static Dictionary<string, int> Allowed(string kind) =>
         Repository.Text(Allowances).Split('\n')
             .Where(line => line.Length > 0 && !line.StartsWith('#'))
