@@ -20,7 +20,7 @@ public sealed class HostingTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Server_is_healthy_logs_restarts_and_leaves_nothing_behind()
+    public async Task Server_becomes_healthy_logs_restarts_and_removes_its_temporary_directory()
     {
         string abandoned = OwnedDirectory();
         string inUse = OwnedDirectory();
@@ -99,7 +99,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Publishing_starts_no_server_and_asks_for_a_connection_string()
+    public async Task Publishing_starts_no_server_and_declares_a_connection_string_parameter()
     {
         using TempDirectory output = new();
         IDistributedApplicationBuilder builder = CreateBuilder("--publisher", "manifest", "--output-path", output.Combine("manifest.json"));
