@@ -62,7 +62,7 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
     [Theory]
     [InlineData("true")]
     [InlineData("false")]
-    public async Task Leader_and_follower_refer_only_to_servers(string isElected)
+    public async Task The_words_leader_and_follower_appear_only_for_servers(string isElected)
     {
         IPage page = await fixture.OpenAsync();
         await SendAsync(page, $"board.leadership.leads = {isElected}");

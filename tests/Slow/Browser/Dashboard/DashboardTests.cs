@@ -100,7 +100,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task Stored_text_stays_text_and_fits_a_phone()
+    public async Task Stored_markup_is_shown_as_text_and_fits_a_phone_screen()
     {
         const string Markup = "<img src=x onerror=alert(1)>";
         string name = $"{Markup}\u202egpj.exe{new string('w', 1000)}";

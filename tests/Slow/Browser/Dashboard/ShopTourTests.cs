@@ -69,7 +69,7 @@ public sealed class ShopTourTests(Chromium chromium)
         await SaveAsync(window.Page, name, name is "ensemble" ? ColorScheme.Dark : ColorScheme.Light);
     }
 
-    /// <summary>Saves every page next to the test assembly for review, and replaces the images that the docs have.</summary>
+    /// <summary>Saves each screenshot next to the test assembly for review, and replaces those that the docs use.</summary>
     private static async Task SaveAsync(IPage page, string name, ColorScheme scheme)
     {
         if (!Chromium.SavesScreenshot)
@@ -119,7 +119,7 @@ public sealed class ShopTourTests(Chromium chromium)
         await site.CreateAsync("/config/billing/RetryDelay", "00:00:30");
     }
 
-    /// <summary>Gives the plots something to show.</summary>
+    /// <summary>Generates traffic for the charts.</summary>
     private static async Task AddLoadAsync(Site site)
     {
         await site.CreateAsync("/load");
