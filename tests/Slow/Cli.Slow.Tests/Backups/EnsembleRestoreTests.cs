@@ -38,7 +38,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_subtree_returns_from_a_member_that_keeps_writing_and_purging()
+    public async Task A_subtree_is_restored_from_a_member_that_keeps_writing_and_purging()
     {
         await using CoordinationClient client = Connect();
         await client.CreateAsync("/load", cancellationToken: Stop);
@@ -46,7 +46,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         using CancellationTokenSource loading = CancellationTokenSource.CreateLinkedTokenSource(Stop);
         Task<int[]> load = Task.WhenAll(Enumerable.Range(0, 8).Select(_ => LoadAsync(client, loading.Token)));
 
-        // Without retention by time, these writes would purge the point.
+        // Without time-based retention, these writes would purge the restore point.
         await AfterMoreWritesAsync(client);
         DateTimeOffset before = DateTimeOffset.UtcNow;
         await AfterMoreWritesAsync(client);
@@ -67,9 +67,10 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_restore_of_one_backup_gives_higher_tokens_and_clients_learn_of_it()
+    public async Task Each_restore_of_one_backup_raises_fencing_tokens_and_notifies_clients()
     {
-        // The hold lasts as long as the longest session of the backup. A busy machine may expire such a session, so every call is repeated.
+        // The hold after a restore lasts as long as the backup's longest session timeout. A busy machine may expire such a short session,
+        // so every call is retried.
         _maxSessionTimeout = TimeSpan.FromSeconds(2);
         await using CoordinationClient client = Connect(_maxSessionTimeout);
         await SetAsync(client, 1);
@@ -88,18 +89,18 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Stop)))!.Data.ToArray());
             Assert.True(await SetAsync(client, 3) > token);
 
-            // These elections would take a few milliseconds each, and leave the clock behind.
+            // Each election takes only milliseconds, so these raise the epoch faster than the clock advances.
             for (int i = 0; round == 1 && i < 6; i++)
                 await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Stop)).Id % 3) + 1, Stop);
             token = await SetAsync(client, 4);
 
-            // A restore on a new machine has only the clock.
+            // A restore on a new machine can derive its epoch only from the clock.
             await _tool.SucceedAsync("restore", "backup.gz", "--data-dir", $"elsewhere{round}", "--skip-running-check");
             Assert.True(Directory.GetFiles(_tool.Directory.Combine($"elsewhere{round}/version-2"), "snapshot.*") is [var snapshot]
                 && Convert.ToInt64(Path.GetExtension(snapshot)[1..], 16) > token);
         }
 
-        // An ordinary expiry after an election is no reset.
+        // An ordinary expiry after an election is not reported as a reset.
         await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Stop)).Id % 3) + 1, Stop);
         await _ensemble.ExpireSessionAsync(client.Session.Id, Stop);
         await SetAsync(client, 5);
@@ -107,7 +108,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_old_member_is_refused_and_the_hold_reaches_every_new_member()
+    public async Task An_unrestored_member_is_rejected_and_every_new_member_enforces_the_hold()
     {
         await using (CoordinationClient client = Connect())
             await SetAsync(client, 1);
@@ -198,7 +199,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Hang.Limit, static () => "the load stalled", Stop);
     }
 
-    /// <returns>The zxid of the write, which is what a lock would use as its token.</returns>
+    /// <returns>The zxid of the write, which a lock would use as its fencing token.</returns>
     private static async Task<long> SetAsync(CoordinationClient client, byte value) =>
         (await RepeatAsync(() => client.CreateOrSetAsync("/key", new[] { value }, Stop))).Mzxid;
 

@@ -36,7 +36,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_snapshot_of_an_old_restore_is_a_backup_and_cannot_be_joined()
+    public async Task The_snapshot_of_an_old_restore_can_be_restored_but_not_joined()
     {
         string snapshot = WriteRestoredSnapshot("old", TimeSpan.FromDays(2));
 
@@ -47,7 +47,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_log_that_lacks_committed_transactions_is_not_the_newest_state()
+    public async Task Restoring_the_newest_state_fails_if_the_log_lacks_committed_transactions()
     {
         long last = await WriteHistoryAsync("data");
         new CommitRecordFile(PhysicalDisk.Instance, Storage("data")).Replace(CommitRecord.None with { Committed = new Zxid(last + 100) });
@@ -70,7 +70,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_second_attempt_is_told_where_the_earlier_history_is()
+    public async Task A_second_restore_attempt_reports_where_the_earlier_history_is()
     {
         string[] restore = ["restore", "data", "--to", $"{await WriteHistoryAsync("data")}", "--data-dir", "data", "--overwrite", "--json"];
         string previous = (await _tool.SucceedAsync(restore)).Json.GetProperty("movedAside")[0].GetString()!;

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Core;
 
-/// <summary>What only a real process shows: signals, pipes and a terminal.</summary>
+/// <summary>Behavior that needs a real process: signals, pipes and a terminal.</summary>
 public sealed class ToolProcessTests
 {
     // Runs the shell on a pseudo-terminal. Each step waits for a text and then types.
@@ -47,7 +47,7 @@ public sealed class ToolProcessTests
     }
 
     [Fact]
-    public async Task A_watch_ends_quietly_when_its_reader_is_gone()
+    public async Task A_watch_exits_without_an_error_when_its_output_is_closed()
     {
         await using TestTool tool = await TestTool.StartAsync();
         const string Script = "dotnet \"$0\" watch /zookeeper --initial | head -1; exit ${PIPESTATUS[0]}";

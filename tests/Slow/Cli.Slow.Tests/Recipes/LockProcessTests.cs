@@ -42,7 +42,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Command_gets_its_arguments_the_streams_and_the_token_and_decides_the_exit_code()
+    public async Task Command_gets_its_arguments_streams_and_token_and_sets_the_exit_code()
     {
         await using RunningProcess tool = Start(
             """echo "token $COORDINATION_FENCING_TOKEN"; read -r line; printf '[%s]' "$line" "$@"; yes | head -n 1; exit 42""",
@@ -90,7 +90,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Command_of_a_disconnected_holder_is_gone_before_the_next_holder_starts()
+    public async Task Command_of_a_disconnected_holder_ends_before_the_next_holder_starts()
     {
         await using var proxy = FaultProxy.Start(_server.ConnectionString);
         await using RunningProcess tool = Start(StubbornFamily, proxy.ConnectionString);

@@ -34,7 +34,7 @@ public sealed class ZnodeServerTests
     }
 
     [Fact]
-    public async Task A_subtree_of_many_transactions_is_imported_exported_and_deleted()
+    public async Task A_subtree_that_needs_many_transactions_is_imported_exported_and_deleted()
     {
         await using TestTool tool = await TestTool.StartAsync();
 
