@@ -13,7 +13,7 @@ public sealed class SubtreeRestoreTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_deleted_subtree_returns_with_its_ancestors_ACLs_and_kinds_but_without_ephemerals()
+    public async Task A_deleted_subtree_is_restored_with_its_ancestors_ACLs_and_kinds_but_without_ephemerals()
     {
         await using TestTool tool = await TestTool.StartAsync(new EmbeddedServerOptions { Configure = static options => options.ExtendedTypes = true });
         await tool.Client.CreateAsync("/app", new byte[] { 9 }, cancellationToken: Stop);
@@ -71,7 +71,7 @@ public sealed class SubtreeRestoreTests
     }
 
     [Fact]
-    public async Task Paths_are_relative_to_the_chroot_and_into_restores_a_copy()
+    public async Task Paths_are_relative_to_the_chroot_and_the_into_option_restores_a_copy()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await CreateAsync(tool, "/shop", "/shop/app", "/shop/app/key");
@@ -83,7 +83,7 @@ public sealed class SubtreeRestoreTests
     }
 
     [Fact]
-    public async Task A_restore_that_cannot_work_says_why()
+    public async Task An_invalid_restore_fails_with_its_reason()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await CreateAsync(tool, "/app");

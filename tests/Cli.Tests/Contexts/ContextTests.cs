@@ -8,7 +8,7 @@ namespace Coordination.Cli.Tests.Contexts;
 public sealed class ContextTests
 {
     [Fact]
-    public async Task A_saved_password_is_used_private_and_never_shown()
+    public async Task A_saved_password_is_used_stored_privately_and_never_shown()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.Client.CreateAsync("/s", "1"u8.ToArray(), new() { Acl = [new(Permissions.All, "digest", DigestIdentity.Create("ann", "pä55 x"))] });
@@ -98,7 +98,7 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public async Task An_unreachable_server_and_wrong_settings_are_named()
+    public async Task An_unreachable_server_and_invalid_settings_are_reported()
     {
         await using var tool = new TestTool();
         string server = tool.Variables["COORDINATION_SERVER"] = $"127.0.0.1:{LoopbackPort.Free()}";

@@ -50,7 +50,7 @@ public sealed class CommandTreeTests
     }
 
     [Fact]
-    public async Task The_root_and_groups_explain_themselves()
+    public async Task The_root_command_and_groups_print_help()
     {
         await using var tool = new TestTool();
 
@@ -69,7 +69,7 @@ public sealed class CommandTreeTests
     [InlineData("create -s -e /a/job-", "--sequential")]
     [InlineData("get -s /a", "'stat'")]
     [InlineData("ls /a -s", "'stat'")]
-    public async Task A_habit_from_another_tool_gets_the_equivalent_command(string line, string advice)
+    public async Task Syntax_from_another_tool_fails_with_the_equivalent_command(string line, string advice)
     {
         await using TestTool tool = await TestTool.StartAsync();
 
@@ -85,7 +85,8 @@ public sealed class CommandTreeTests
     [InlineData("-1s", null)]
     [InlineData("1,5s", null)]
     [InlineData("", null)]
-    public void A_duration_is_read_as_people_write_it(string text, double? seconds) => Assert.Equal(seconds, Formats.ParseDuration(text)?.TotalSeconds);
+    public void Duration_formats_are_parsed_or_rejected(string text, double? seconds) =>
+        Assert.Equal(seconds, Formats.ParseDuration(text)?.TotalSeconds);
 
     private static IEnumerable<string> NamesOf(IEnumerable<Option> options) => options.SelectMany(static option => option.Aliases.Append(option.Name));
 

@@ -6,7 +6,7 @@ namespace Coordination.Cli.Tests.Ensembles;
 public sealed class StatusTests
 {
     [Fact]
-    public async Task Status_has_one_row_for_each_server_and_the_reason_for_a_missing_answer()
+    public async Task Status_has_one_row_for_each_server_and_warns_about_unreachable_ones()
     {
         await using TestTool tool = await TestTool.StartAsync();
         string stopped = $"127.0.0.1:{LoopbackPort.Free()}";
@@ -22,7 +22,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task A_standalone_server_has_no_members_and_mistakes_are_named()
+    public async Task Members_and_transfer_report_a_standalone_server_and_invalid_arguments()
     {
         await using TestTool tool = await TestTool.StartAsync();
 

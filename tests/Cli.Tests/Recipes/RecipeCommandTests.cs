@@ -18,7 +18,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task Locks_shows_the_holder_and_a_waiting_lock_command_that_leaves_when_interrupted()
+    public async Task Locks_lists_the_holder_and_a_waiting_lock_command_until_it_is_interrupted()
     {
         const string Name = "jobs/100% 😀";
         await using IDistributedLockHandle held =

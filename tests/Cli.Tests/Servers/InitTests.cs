@@ -74,7 +74,7 @@ public sealed class InitTests
     [InlineData("only to members on three other hosts", "--data-dir", "/srv")]
     [InlineData("absolute path", "--hosts", "a,b,c", "--config-dir", "etc")]
     [InlineData("cannot name the directory", "ensemble #2")]
-    public async Task A_mistake_is_named_and_nothing_is_written(string message, params string[] arguments)
+    public async Task An_invalid_option_is_reported_and_nothing_is_written(string message, params string[] arguments)
     {
         await using var tool = new TestTool();
 

@@ -9,7 +9,7 @@ namespace Coordination.Cli.Tests.Servers;
 public sealed class ServeTests
 {
     [Fact]
-    public async Task A_development_server_stays_on_loopback_and_says_how_to_connect()
+    public async Task A_development_server_listens_on_loopback_and_prints_how_to_connect()
     {
         await using var tool = new TestTool();
         tool.Variables["ZOO_SERVERS"] = "not a member list";

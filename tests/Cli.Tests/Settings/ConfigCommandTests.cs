@@ -33,7 +33,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData(ConfigurationLayout.KeyPerZnode)]
     [InlineData(ConfigurationLayout.JsonDocument)]
     [InlineData(ConfigurationLayout.SpringCloud)]
-    public async Task Running_application_sees_what_the_file_provider_reads_and_what_get_shows(ConfigurationLayout layout)
+    public async Task A_running_application_and_config_get_match_the_JSON_file_provider(ConfigurationLayout layout)
     {
         string[] options = ["--root", "/apps/orders", "--layout", layout.ToString()];
         await ConfigAsync(["set", "Prices:Vat", "7", .. options]);
@@ -151,7 +151,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("config import -")]
     [InlineData("config set Key --file -")]
-    public async Task Shell_does_not_give_its_own_input_to_a_command(string line) =>
+    public async Task A_shell_command_cannot_read_the_shells_standard_input(string line) =>
         (await _tool.WithInput($"{line}\n").RunAsync("shell")).Expect(ExitCodes.Usage, "Name a file");
 
     [Theory]

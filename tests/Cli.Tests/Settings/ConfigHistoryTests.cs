@@ -102,7 +102,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_instances_a_change_says_so_and_a_wait_fails()
+    public async Task Without_running_instances_a_change_reports_that_and_a_wait_fails()
     {
         (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "No running instance reports for /config");
         (await RunAsync("set", "A", "2", "--wait", "10s")).Expect(ExitCodes.Timeout, "no instance has confirmed");
@@ -137,7 +137,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Undo_advice_names_the_configuration_and_a_rollback_says_that_it_undoes_several_changes()
+    public async Task Undo_advice_names_the_configuration_and_rollback_reports_how_many_changes_it_undoes()
     {
         await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/ann's $app,eu", "It is wrong.");
         string[] source = ["--application", "ann's $app", "--profile", "test,eu"];

@@ -35,7 +35,7 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
         Assert.DoesNotContain(history, static revision => revision.GetProperty("kind").GetString() == "gap");
         Assert.Equal(Math.Min(50, _states.Count) + 1, history.Length);
 
-        // Each rollback is a revision too, and pushes the oldest one out.
+        // Each rollback adds a revision, which evicts the oldest one.
         foreach (long revision in history.Select(static revision => revision.GetProperty("revision").GetInt64()).Where(_states.ContainsKey).Order().ToList())
         {
             _faults = revision % 4 == 0 ? [FrameDirection.ToClient] : [];
@@ -86,7 +86,7 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
         }
     }
 
-    /// <summary>A change must take exactly the next number, although its transaction was sent twice.</summary>
+    /// <summary>A change must get exactly the next revision number, even if its transaction was sent twice.</summary>
     private async Task ChangeAsync(params string[] arguments)
     {
         CommandResult result = await ConfigAsync(arguments);

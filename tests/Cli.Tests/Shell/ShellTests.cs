@@ -26,7 +26,7 @@ public sealed class ShellTests
     }
 
     [Fact]
-    public async Task A_script_stops_at_its_first_error_unless_told_to_keep_going()
+    public async Task A_script_stops_at_its_first_error_without_the_keep_going_option()
     {
         await using TestTool tool = await TestTool.StartAsync();
 

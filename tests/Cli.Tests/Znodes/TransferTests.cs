@@ -33,7 +33,7 @@ public sealed class TransferTests
     }
 
     [Fact]
-    public async Task An_import_overwrites_only_when_asked()
+    public async Task An_import_overwrites_only_with_the_overwrite_option()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("create", "-p", "/a/kept", "old");
@@ -59,7 +59,7 @@ public sealed class TransferTests
     [InlineData(1201, false)]
     [InlineData(12000, true)]
     [InlineData(1252, false)]
-    public async Task An_import_reads_a_file_as_editors_save_it(int codePage, bool withMark)
+    public async Task An_import_reads_comments_and_common_encodings(int codePage, bool withMark)
     {
         await using TestTool tool = await TestTool.StartAsync();
         Encoding encoding = CodePagesEncodingProvider.Instance.GetEncoding(codePage) ?? Encoding.GetEncoding(codePage);

@@ -45,7 +45,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Each_refusal_has_its_exit_code_and_changes_nothing()
+    public async Task Each_rejected_write_has_its_exit_code_and_changes_nothing()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("set", "/a/b", "1", "--create");
@@ -70,7 +70,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task A_recursive_delete_shows_its_size_and_asks()
+    public async Task A_recursive_delete_shows_its_size_and_asks_for_confirmation()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("create", "-p", "/a/b/c", "12345");
@@ -116,7 +116,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task An_ACL_keeps_others_out_and_a_plain_password_is_refused()
+    public async Task An_ACL_denies_other_users_and_a_plaintext_password_is_refused()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("create", "-p", "/top/a/b", "1");
