@@ -57,7 +57,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Headers_that_the_forwarding_middleware_consumed_still_count()
+    public async Task Forwarded_headers_are_checked_even_after_the_middleware_consumes_them()
     {
         await using Site site = await Site.StartAsync(static _ => { }, static app =>
         {

@@ -71,7 +71,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Bad_requests_get_a_reason()
+    public async Task Invalid_requests_get_an_error_and_page_numbers_are_clamped()
     {
         await using Site site = await Site.StartAsync();
 

@@ -12,7 +12,7 @@ public sealed class SharingTests
     private static readonly BackgroundWork Work = new(NullLogger.Instance, TimeSpan.FromHours(1), CancellationToken.None);
 
     [Fact]
-    public async Task Viewers_share_one_read_and_do_not_wait_for_a_slow_one()
+    public async Task Viewers_share_one_read_and_do_not_block_while_it_is_slow()
     {
         var slow = new TaskCompletionSource<JsonObject?>(TaskCreationOptions.RunContinuationsAsynchronously);
         int reads = 0;
@@ -45,7 +45,7 @@ public sealed class SharingTests
     }
 
     [Fact]
-    public void The_index_is_bounded_and_describes_no_queue_that_is_partly_read()
+    public void The_index_is_bounded_and_omits_partly_read_queues()
     {
         var index = new RecipeIndex<LockDescription>(static report => report.Locks, static (a, b) => a.Path.CompareTo(b.Path), maxBytes: 8000);
         void Add(string path) => index.Set(path, new Znode(path, default, default(ZnodeStat) with { EphemeralOwner = 1 }));

@@ -11,7 +11,7 @@ public sealed class ViewTests
     private static readonly Acl Stranger = new(Permissions.All, "digest", "admin:x1nq8J5GOJVPY6zgzhtTtA9izLc=");
 
     [Fact]
-    public async Task A_lock_shows_its_holder_and_waiters_and_follows_a_release()
+    public async Task A_lock_shows_its_holder_and_waiters_and_updates_after_a_release()
     {
         await using Site site = await Site.StartAsync();
         await using IDistributedLockHandle handle = await site.Client.CreateLock("/locks/stock", new() { Identity = "first" }).AcquireAsync();
@@ -99,7 +99,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Znodes_that_may_not_be_read_break_no_page()
+    public async Task Unreadable_znodes_break_no_page()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/config/private", "classified", acl: [Stranger]);
