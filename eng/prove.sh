@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs the randomised tests at their full counts (500 kill rounds and so on) and all benchmarks, and rewrites the tables of
+# Runs the randomized tests at their full counts (500 kill rounds and so on) and all benchmarks, and rewrites the tables of
 # docs/benchmarks.md. It takes hours and needs an otherwise idle machine.
 #
-#   eng/prove.sh standalone      one server: behaviour, storage, load, hostile clients, speed
-#   eng/prove.sh ensemble        several servers: consensus, simulator, kills, Apache's servers beside ours
-#   eng/prove.sh clients         client and recipes, beside Java and Python
+#   eng/prove.sh standalone      one server: behavior, storage, load, hostile clients, speed
+#   eng/prove.sh ensemble        several servers: consensus, simulator, kills, mixed ensembles with Apache
+#   eng/prove.sh clients         client and recipes, together with Java and Python clients
 #   eng/prove.sh                 all three
 #
 # Exit code 0 only if every test passed, none was skipped, and every benchmark target is met. COORDINATION_PROOF=quick is a short trial.
@@ -17,7 +17,7 @@ export COORDINATION_PROOF=${COORDINATION_PROOF:-full}
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# The proofs append their figures here, a line each.
+# The tests append their measurements here, one per line.
 export COORDINATION_PROOF_REPORT=$work/figures
 : >"$COORDINATION_PROOF_REPORT"
 : >"$work/outcomes"
@@ -35,7 +35,7 @@ step() {
     outcome "$([ "$code" -eq 0 ] && echo ok || echo "NOT MET ($code)"): $name, $((SECONDS - started)) s"
 }
 
-# tests NAME PROJECT FILTER...: the test program itself, so that one part of a project can run beside another.
+# tests NAME PROJECT FILTER...: runs the test executable directly, so that parts of a project can run in parallel.
 tests() {
     local name=$1 project=$2 started=$SECONDS code=0
     shift 2
@@ -58,14 +58,14 @@ bench() {
     step "bench $*" dotnet run --configuration Release --no-build --project bench -- "$@"
 }
 
-# The classes that need both a server and our recipes.
+# The classes that need both a server and the recipes.
 beside=()
 for class in CrowdTests SharedRecipeTests IncompatiblePairsTests MeetingKillTests ServerRestartTests CuratorTests KazooLockTests; do
     beside+=(--filter-not-class "*.$class")
 done
 
 standalone() {
-    # The kill rounds mostly wait, so other tests run beside them.
+    # The kill rounds mostly wait, so other tests run in parallel.
     COORDINATION_SERVER_PROGRAM=$server tests "kills" Compatibility --filter-class '*.KillTests' &
     local kills=$!
     tests "protocol" Protocol

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Records what Apache's server and three stock clients say to each other.
+"""Records the traffic between Apache ZooKeeper and three stock clients.
 
-Starts Apache ZooKeeper as an ensemble of one (so that reconfig works), puts a recording proxy in front of it, runs one client
-program after the other and writes for each client NAME.bin, all frames in the order in which they passed, and NAME.txt, an index.
+Starts Apache ZooKeeper as an ensemble of one (so that reconfig works) and runs each client program through a recording proxy.
+For each client, it writes all frames in order to NAME.bin and an index to NAME.txt.
 
 Run it from the root of the repository after eng/install-peers.sh:
 
@@ -41,7 +41,7 @@ def free_port():
 
 
 class Recorder:
-    """A proxy that writes down every frame with its direction and operation."""
+    """A proxy that records every frame with its direction and operation."""
 
     def __init__(self, target):
         self.target = target
@@ -69,7 +69,7 @@ class Recorder:
 
 
 class Link:
-    """One connection: the operations of its pending requests in order, by xid."""
+    """One connection. It tracks the operations of its pending requests by xid."""
 
     def __init__(self, recorder, client, server, number):
         self.recorder, self.client, self.server, self.number = recorder, client, server, number
@@ -157,7 +157,7 @@ authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
         process = subprocess.Popen(
             ["/usr/bin/java", "-Xmx256m", "-Dzookeeper.extendedTypesEnabled=true", "-Dzookeeper.skipACL=no",
              f"-Djava.security.auth.login.config={HERE}/jaas.conf",
-             # Password "golden" of the super user: reconfig needs it.
+             # reconfig needs the super user, whose password is "golden".
              "-Dzookeeper.DigestAuthenticationProvider.superDigest=super:" + super_digest(),
              "-cp", JARS, "org.apache.zookeeper.server.quorum.QuorumPeerMain", f"{home}/zoo.cfg"],
             stdout=log, stderr=subprocess.STDOUT, cwd=home)

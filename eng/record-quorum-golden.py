@@ -1,18 +1,18 @@
 #!/usr/bin/python3
-"""Records what the members of an Apache ZooKeeper ensemble say to each other.
+"""Records the traffic between the members of an Apache ZooKeeper ensemble.
 
-Starts three participants and an observer on loopback, with a relay between every two of them, leads them through what an ensemble can
-live through, and writes for each chapter NAME.bin, everything in the order in which it passed the relays, and NAME.txt, an index. Beside it
-go configurations.txt and refused.txt, what Apache's classes make of the text of a configuration.
+Starts three participants and an observer on loopback, with a relay between each pair, and runs a series of scenarios (chapters). For each
+chapter, it writes the traffic in order to NAME.bin and an index to NAME.txt. It also writes configurations.txt and refused.txt, which
+record how Apache parses valid and invalid configurations.
 
-Each process has a hosts file of its own in which the other members' names lead to a relay. An election greeting holds the sender's real
-address, to which the reader would connect past the relay: the relay records it as it came and passes on its own address in its place.
+Each process has its own hosts file, which maps the other members' names to relays. An election greeting contains the sender's real
+address, which would let the receiver bypass the relay. The relay therefore records the original greeting and forwards its own address.
 
 Run it from the root of the repository after eng/install-peers.sh:
 
     /usr/bin/python3 eng/record-quorum-golden.py tests/Protocol.Tests/Golden/Quorum
 
-With "master" behind it, it records the chapter of that name alone.
+Append "master" to record only that chapter.
 """
 
 import base64
@@ -40,16 +40,16 @@ TYPES = {
 }
 STATES = {0: "Looking", 1: "Following", 2: "Leading", 3: "Observing"}
 
-# Idle links ping for ever; more of the same tells nothing.
+# Idle links send pings forever, so record only the first few.
 PINGS = 4
 
 
 class Incomplete(Exception):
-    """The bytes end inside a value."""
+    """Raised when the data ends inside a value."""
 
 
 class Cursor:
-    """Reads jute from what has arrived so far."""
+    """Reads jute values from the bytes received so far."""
 
     def __init__(self, data):
         self.data, self.at = data, 0
@@ -68,7 +68,7 @@ class Cursor:
 
 
 def packet(data):
-    """The packet at the start, as (name, zxid, length)."""
+    """Parses the first packet in the data as (name, zxid, length)."""
     cursor = Cursor(data)
     kind, zxid = cursor.number("i"), cursor.number("q")
     cursor.buffer()
@@ -78,7 +78,7 @@ def packet(data):
 
 
 def snapshot(data):
-    """The snapshot stream at the start, up to its signature."""
+    """Parses the snapshot at the start of the data, up to its signature."""
     cursor = Cursor(data)
     cursor.take(12 * cursor.number("i"))
     for _ in range(cursor.number("i")):
@@ -111,7 +111,7 @@ def notification(data):
 
 
 class Recorder:
-    """Everything that passed, in order: (chapter's kind, source, target, connection, direction, name, zxid, bytes)."""
+    """The recorded traffic, in order: (kind, source, target, connection, direction, name, zxid, bytes)."""
 
     def __init__(self):
         self.lock = threading.Lock()
@@ -139,7 +139,7 @@ class Recorder:
 
 
 class Relay:
-    """Stands in for one port of one member towards one other member."""
+    """Relays the connections from one member to one port of another member."""
 
     def __init__(self, recorder, kind, source, target, port, ports):
         self.recorder, self.kind, self.source, self.target, self.ports = recorder, kind, source, target, ports
@@ -164,7 +164,7 @@ class Relay:
         threading.Thread(target=self.pump, args=(far, near, number, "<"), daemon=True).start()
 
     def reach(self):
-        """A learner may come before its leader listens. It would try again; but its connection to the relay has succeeded already."""
+        """Retries for a learner whose leader does not listen yet. The learner cannot retry, because it has connected to the relay."""
         for _ in range(100 if self.kind == "learners" else 1):
             try:
                 far = socket.create_connection(self.real, timeout=10)
@@ -203,7 +203,7 @@ class Relay:
                 pass
 
     def redirect(self, data):
-        """The acceptor shall call back through its own relay."""
+        """Rewrites the greeting's address, so that the receiver connects back through its own relay."""
         text = f"{relay_host(self.target, self.source)}:{self.ports[self.source]}".encode("ascii")
         return data[:16] + struct.pack(">i", len(text)) + text
 
@@ -230,7 +230,7 @@ class Ensemble:
                 if source != target:
                     Relay(recorder, "learners", source, target, self.quorum[target], self.quorum)
                     Relay(recorder, "elections", source, target, self.election[target], self.election)
-        # The same port at all of them.
+        # All observer masters use the same port.
         self.master = free_port() if has_masters else 0
         for target in ids[:3] if has_masters else []:
             Relay(recorder, "learners", OBSERVER, target, self.master, self.quorum)
@@ -319,7 +319,7 @@ def write_text(path, text):
 
 
 def work(ensemble):
-    """Every kind of transaction, through a follower; a client moves; another's session has ended."""
+    """Sends every kind of transaction through a follower, and then moves and closes a session."""
     client = ensemble.connect(1)
     client.add_auth("digest", "bob:secret")
     client.create("/a", b"one")
@@ -352,7 +352,7 @@ def work(ensemble):
 
 
 def move(ensemble):
-    """A session begins at one server, moves to another, ends there, and is asked for once more."""
+    """Opens a session on one server, moves it to another, closes it there, and tries to resume it."""
     socket_, session, password, _ = handshake(ensemble.client[1], 0, bytes(16))
     socket_.close()
     socket_, _, _, timeout = handshake(ensemble.client[3], session, password)
@@ -366,7 +366,7 @@ def move(ensemble):
 
 
 def handshake(port, session, password):
-    """Connects as a client that can lose its connection without ending its session."""
+    """Connects with a raw socket, which can be closed without closing the session."""
     link = socket.create_connection(("127.0.0.1", port), timeout=60)
     link.sendall(struct.pack(">iiqiqi", 44, 0, 0, 60000, session, 16) + password)
     answer = b""
@@ -380,7 +380,7 @@ def handshake(port, session, password):
 
 
 def special(port):
-    """Containers and times to live; kazoo knows neither."""
+    """Creates container and TTL znodes, which kazoo does not support."""
     commands = ["create -c /container", "create -t 100000000 /ttl expires", "delete /container", "quit"]
     subprocess.run(["/usr/bin/java", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
                     "-cp", JARS + ":/usr/share/java/jline2.jar:/usr/share/java/commons-cli.jar",
@@ -409,7 +409,7 @@ def fall_behind(ensemble):
 
 
 def run_ahead(ensemble, recorder):
-    """The leader logs what nobody else hears, and dies; the others go on, and it comes back."""
+    """Kills a leader that has logged proposals that no follower received, and restarts it after the others have continued."""
     old = ensemble.leader()
     client = ensemble.connect(old)
     client.create("/heard", b"")
@@ -428,7 +428,7 @@ def run_ahead(ensemble, recorder):
 
 
 def reconfigure(ensemble):
-    """The observer goes and comes back; a follower becomes an observer and a participant again; the leader goes."""
+    """Removes the observer, adds it again, and then removes the leader."""
     leader = ensemble.leader()
     client = ensemble.connect(leader)
     client.add_auth("digest", "super:golden")
@@ -466,7 +466,7 @@ def write(directory, chapter, items):
 
 
 def configurations(home, directory):
-    """What Apache's parser and writer make of configurations: no ensemble needed."""
+    """Records how Apache parses and formats configurations. This needs no ensemble."""
     source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "golden", "Configurations.java")
     subprocess.run(["javac", "-cp", JARS, "-d", home, source], check=True)
     subprocess.run(["/usr/bin/java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", f"{JARS}:{home}", "Configurations", directory], check=True)
@@ -491,7 +491,7 @@ def join(ensemble):
 
 
 def master(ensemble):
-    """An observer learns from the follower: it gets what it lacks, writes, syncs, and takes a session over."""
+    """An observer replicates from a follower: it catches up, forwards writes and syncs, and takes over a session."""
     start(ensemble)
     client = ensemble.connect(1)
     client.create("/before", b"the observer")
@@ -511,7 +511,7 @@ def master(ensemble):
 
 
 def record_master(directory):
-    """Its own ensemble: where followers serve observers, no observer comes to the leader."""
+    """Uses a separate ensemble, because observers never connect to the leader if observer masters are configured."""
     home = tempfile.mkdtemp(prefix="quorum-")
     recorder = Recorder()
     ensemble = Ensemble(home, recorder, has_masters=True)
@@ -543,7 +543,7 @@ def main():
             play(ensemble)
             time.sleep(3)
             seen |= write(directory, chapter, recorder.take())
-        # Nobody asks an observer for its vote, so none says that it observes.
+        # No server asks an observer for its vote, so no notification has the state Observing.
         missing = (set(TYPES.values()) | set(STATES.values())) - seen - {"Observing"}
         if missing:
             sys.exit(f"not recorded: {' '.join(sorted(missing))}")

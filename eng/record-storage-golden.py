@@ -1,4 +1,4 @@
-"""The client side of record-storage-golden.sh: one workload per word. Arguments: address, workload."""
+"""Runs a workload for record-storage-golden.sh. The arguments are the server's address and the workload's name."""
 
 import sys
 

@@ -1,10 +1,10 @@
 #!/bin/bash
 # Records the golden data directories of tests/Server.Tests/Storage/Golden from Apache ZooKeeper (Debian's zookeeper 3.8.0) and kazoo.
-# Needs the peers of eng/install-peers.sh. The files differ from run to run (times, session ids); what is in them does not:
-#   plain      a fresh server, every kind of transaction that an ordinary client causes, killed
+# Run eng/install-peers.sh first. Times and session ids differ between runs, but the content is always the following:
+#   plain      a new server that is killed after every kind of ordinary transaction
 #   restarted  the same server stopped, started and used again, twice: three snapshots, three logs
-#   empty      a fresh server that nobody asked for anything
-#   special    containers, times to live, quotas and access lists, with a snapshot in between
+#   empty      a new server that has received no requests
+#   special    containers, TTL znodes, quotas and ACLs, with a snapshot in between
 set -euo pipefail
 cd "$(dirname "$0")/.."
 golden=tests/Server.Tests/Storage/Golden

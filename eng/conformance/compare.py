@@ -1,6 +1,6 @@
-"""Compares the results of one test-suite on two servers: compare.py apache own [word...], each the beginning of the names of JUnit files.
+"""Compares a test suite's results on two servers: compare.py apache own [word...]. The first two are prefixes of JUnit file names.
 
-With ours a test must have passed that has the word in its name, for each word: equal results could be equal skips.
+For each word, a test with that word in its name must pass on Coordination, because equal results could mean that both servers skipped it.
 """
 import collections
 import glob
@@ -9,7 +9,7 @@ import xml.etree.ElementTree as tree
 
 
 def results(prefix):
-    """The best outcome of each test over its runs: a test that failed was run again, and may have been unlucky the first time."""
+    """The best outcome of each test. Failed tests run twice, because many depend on timing."""
     rank = {"passed": 0, "skipped": 1, "failed": 2}
     outcomes = {}
     again = set()

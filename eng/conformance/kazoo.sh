@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# kazoo's own test-suite against Apache's server and against ours, on this machine: two tables and their difference.
-# Exit code 0 only if no test fares worse with ours. The suite comes with Debian's python3-kazoo; nothing of it is in this repository.
+# Runs kazoo's test suite against Apache ZooKeeper and Coordination, and prints both results and their differences.
+# The exit code is 0 only if no test has a worse result on Coordination. The suite comes from Debian's python3-kazoo.
 #
-#   eng/conformance/kazoo.sh                 a server alone, all tests
-#   eng/conformance/kazoo.sh --ensemble      three servers, kazoo's default: read-only mode and reconfiguration take part
+#   eng/conformance/kazoo.sh                 a standalone server, all tests
+#   eng/conformance/kazoo.sh --ensemble      three servers (kazoo's default), including read-only mode and reconfiguration
 #   eng/conformance/kazoo.sh test_client     only tests whose name matches
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -27,7 +27,7 @@ if [ -z "${CONFORMANCE_DLL:-}" ]; then
     CONFORMANCE_DLL=$PWD/src/Server/bin/Release/net10.0/Coordination.Server.dll
 fi
 
-# One run over all tests; what failed is run once more, because many of them measure time.
+# Runs all tests, and reruns the failed ones once, because many depend on timing.
 run() {
     local name=$1
     shift
@@ -41,7 +41,7 @@ run() {
             "$python" -m pytest --pyargs kazoo.tests -p kazoo_server -q "${cache[@]}" --last-failed --last-failed-no-failures none \
                 --junitxml="$results/$name-2.xml" >"$results/$name-2.log" 2>&1 || true
 
-        # A member without a quorum lets clients in only if its sessions are its own; other tests need sessions that outlive their server.
+        # Read-only mode needs local sessions, but the other tests need global ones, so its test gets a separate run.
         [ "$CONFORMANCE_SIZE" = 1 ] || CONFORMANCE_LOCAL_SESSIONS=1 "$python" -m pytest --pyargs kazoo.tests -p kazoo_server -q "${cache[@]}" \
             --junitxml="$results/$name-3.xml" -k test_read_only >"$results/$name-3.log" 2>&1 || true
     )

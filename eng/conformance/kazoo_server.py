@@ -1,7 +1,7 @@
-"""A pytest plugin: kazoo's own tests against one server or an ensemble, Apache's or ours.
+"""A pytest plugin that runs kazoo's tests against Apache ZooKeeper or Coordination, standalone or as an ensemble.
 
-Everything of kazoo's harness stays (configuration, super user, JAAS file); only the command that starts a server is another one, and
-the tests begin when the servers serve. CONFORMANCE_SIZE says how many there are.
+It keeps kazoo's harness (configuration, super user, JAAS file), replaces the command that starts a server, and waits until the servers
+are ready. CONFORMANCE_SIZE sets the number of servers.
 """
 import os
 import random
@@ -27,7 +27,7 @@ def is_free(port):
 
 
 def free_ports():
-    """The first of ten ports for each server, as kazoo counts them; below those that the system gives to connections."""
+    """The start of a free port range below the ephemeral ports. kazoo uses ten consecutive ports per server."""
     while True:
         first = random.randrange(12000, 30000, 10)
         if all(is_free(port) for port in range(first, first + 10 * SIZE)):
@@ -35,7 +35,7 @@ def free_ports():
 
 
 def command(server, config, jaas):
-    """The program named by CONFORMANCE_COMMAND, then kazoo's own properties and configuration."""
+    """The server command line: CONFORMANCE_COMMAND with kazoo's properties and configuration."""
     properties = [
         "-Dfile.encoding=UTF-8",
         "-Dreadonlymode.enabled=true",
@@ -48,7 +48,7 @@ def command(server, config, jaas):
 
 
 def ensemble_entries(server):
-    """What kazoo writes for a member of a cluster; and local sessions, if they are asked for."""
+    """The configuration that kazoo writes for an ensemble member, optionally with local sessions."""
     if not server.peers:
         return []
     members = sorted((server.server_info,) + tuple(server.peers))
@@ -81,7 +81,7 @@ def launch(server):
 
 
 def wait(server):
-    """Until the server answers; kazoo itself waits two seconds, which is no proof."""
+    """Waits until the server responds. kazoo only sleeps for two seconds, which may not be enough."""
     deadline = time.monotonic() + START_SECONDS
     while server.process.poll() is None and time.monotonic() < deadline:
         try:
@@ -102,7 +102,7 @@ def run(server):
 
 
 def start(cluster):
-    """All members before the first wait: one alone serves nobody."""
+    """Starts all members before waiting for any, because a member without a quorum does not serve."""
     for server in cluster:
         launch(server)
     for server in cluster:

@@ -6,7 +6,7 @@ import java.util.Properties;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
 
-/** What Apache's parser makes of configurations, and what it refuses. Arguments: the folder to write into. */
+/** Records how Apache parses valid and invalid ensemble configurations. The argument is the output folder. */
 public class Configurations {
     private static final String[] TEXTS = {
         "server.1=localhost:2888:3888",
