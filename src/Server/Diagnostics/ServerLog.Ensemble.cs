@@ -118,9 +118,9 @@ internal sealed partial class ServerLog
         }
     }
 
-    /// <param name="peer">Who.</param>
-    /// <param name="protocol">What it speaks.</param>
-    /// <param name="key">The setting that makes it speak so.</param>
+    /// <param name="peer">The other server.</param>
+    /// <param name="protocol">The protocol that it uses.</param>
+    /// <param name="key">The setting that enables that protocol.</param>
     public void PeerSpeaks(string peer, string protocol, string key)
     {
         if (_strangers.MaySay(nameof(PeerSpeaks)))

@@ -46,7 +46,8 @@ internal sealed class ServerHost : IAsyncDisposable
         _member = Member.Open(options, disk, storage, _log, surroundings);
         _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options);
 
-        // Not before: a meter that nobody disposes of stays in the process, and whoever cannot start may try again and again.
+        // Create the meter only after storage has opened. An undisposed meter stays in the process, so repeated failed starts would leak
+        // meters.
         _metrics = new ServerMetrics(surroundings.Meters);
         PollingThread? poll = null;
         try

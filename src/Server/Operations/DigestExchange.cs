@@ -57,7 +57,7 @@ internal sealed class DigestExchange(SaslUsers users, string nonce, string servi
             return default;
         }
 
-        // An unknown user costs the same time as a wrong password.
+        // Compute the proofs even for an unknown user, so that timing does not reveal which users exist.
         string? password = users.PasswordOf(user);
         var proofs = DigestProofs.Compute(
             user, Realm, password ?? nonce, nonce, clientNonce, response["digest-uri"], response.GetValueOrDefault("authzid"));

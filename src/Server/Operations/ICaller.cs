@@ -12,7 +12,7 @@ internal interface ICaller
     /// <summary>The connection's identities, including its IP address.</summary>
     Identities Identities { get; }
 
-    /// <summary>The holder of the connection's watches.</summary>
+    /// <summary>The owner of the connection's watches.</summary>
     Watcher Watcher { get; }
 
     /// <summary>The error to return if the session may not own ephemeral znodes, or <see cref="ErrorCode.Ok"/> if it may.</summary>

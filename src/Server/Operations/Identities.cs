@@ -54,7 +54,7 @@ internal sealed class Identities
             Judge(identity);
     }
 
-    /// <summary>The rules of the server.</summary>
+    /// <summary>The server's access rules.</summary>
     public AccessRules Rules { get; }
 
     /// <summary>The number of identities.</summary>

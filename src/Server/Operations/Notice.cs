@@ -1,6 +1,6 @@
 namespace Coordination.Server.Operations;
 
-/// <summary>What a notice is about.</summary>
+/// <summary>The kinds of notices.</summary>
 internal enum NoticeKind
 {
     /// <summary>A write exceeds a quota.</summary>

@@ -14,7 +14,7 @@ internal sealed partial class PendingChanges
     private readonly Dictionary<string, PendingZnode>.AlternateLookup<ReadOnlySpan<char>> _byText;
     private readonly Queue<Touch> _touches = new();
 
-    /// <summary>Starts with nothing pending.</summary>
+    /// <summary>Creates an empty set of pending changes.</summary>
     public PendingChanges(DataTree tree, QuotaTable quotas, WriteRules rules)
     {
         _tree = tree;

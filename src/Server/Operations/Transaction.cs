@@ -4,8 +4,8 @@ namespace Coordination.Server.Operations;
 
 /// <summary>The header that precedes every transaction record.</summary>
 /// <param name="SessionId">The requesting session, or 0 for the server's own transactions.</param>
-/// <param name="Cxid">The client's number for the request.</param>
-/// <param name="Zxid">The transaction's place in history.</param>
+/// <param name="Cxid">The client's xid for the request.</param>
+/// <param name="Zxid">The transaction's position in the history.</param>
 /// <param name="Time">The leader's clock, milliseconds since the Unix epoch.</param>
 internal readonly record struct TransactionHeader(long SessionId, int Cxid, Zxid Zxid, long Time);
 
@@ -84,7 +84,7 @@ internal sealed class SetDataTransaction(OpCode type, string path, byte[]? data,
 
     public byte[]? Data { get; } = data;
 
-    /// <summary>The version afterwards.</summary>
+    /// <summary>The version after the change.</summary>
     public int Version { get; } = version;
 
     /// <inheritdoc/>
@@ -106,7 +106,7 @@ internal sealed class SetAclTransaction(string path, Acl[] acl, int version) : T
 
     public Acl[] Acl { get; } = acl;
 
-    /// <summary>The aversion afterwards.</summary>
+    /// <summary>The ACL version after the change.</summary>
     public int Version { get; } = version;
 
     /// <inheritdoc/>
@@ -118,7 +118,7 @@ internal sealed class SetAclTransaction(string path, Acl[] acl, int version) : T
     }
 }
 
-/// <summary>A version was checked, inside a multi; changes nothing.</summary>
+/// <summary>A version check inside a multi. It changes nothing.</summary>
 internal sealed class CheckTransaction(string path, int version) : TransactionRecord
 {
     /// <inheritdoc/>

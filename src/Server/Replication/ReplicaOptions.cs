@@ -7,7 +7,7 @@ namespace Coordination.Server.Replication;
 /// <summary>The replica's settings. The host has already validated them.</summary>
 internal sealed record ReplicaOptions
 {
-    /// <summary>The unit of session deadlines, in milliseconds.</summary>
+    /// <summary>The granularity of session deadlines, in milliseconds.</summary>
     public int TickMilliseconds { get; init; } = 3000;
 
     /// <summary>The shortest session timeout; -1 for two ticks.</summary>

@@ -8,14 +8,14 @@ internal sealed class SessionIds
 {
     private long _next;
 
-    /// <summary>Starts the sequence.</summary>
+    /// <summary>Starts the sequence of session ids.</summary>
     /// <param name="serverId">The server's id, 1 for a standalone server.</param>
     /// <param name="seedMilliseconds">A clock reading that is higher at every start of this server.</param>
     public SessionIds(byte serverId, long seedMilliseconds)
     {
         _next = First(serverId, seedMilliseconds);
 
-        // Long.MIN_VALUE marks containers.
+        // Skip long.MinValue, which marks containers in the ephemeral owner field.
         if (_next == long.MinValue)
             _next++;
     }

@@ -25,7 +25,7 @@ internal sealed class SessionPasswords
 
     private readonly byte[]? _secret;
 
-    /// <summary>Keyed passwords.</summary>
+    /// <summary>Creates passwords that are keyed with a secret.</summary>
     /// <param name="secret">The secret.</param>
     /// <param name="keyedFrom">The first session opened with the secret. Older sessions may also use the Apache password that their clients
     /// got. 0 if no session is older.</param>

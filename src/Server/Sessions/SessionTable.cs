@@ -21,7 +21,7 @@ internal sealed class SessionTable
         return session;
     }
 
-    /// <summary>Removes a session, if it is there.</summary>
+    /// <summary>Removes a session if it exists.</summary>
     public Session? Close(long id) => _sessions.Remove(id, out Session? session) ? session : null;
 
     /// <summary>

@@ -64,7 +64,7 @@ internal sealed class DataDirectory : IDisposable
         _locks.Clear();
     }
 
-    /// <summary>Whether the log has a directory of its own.</summary>
+    /// <summary>Whether the logs are in a separate directory.</summary>
     public static bool IsSplit(StorageOptions options) => Path.GetFullPath(options.SnapshotFiles) != Path.GetFullPath(options.LogFiles);
 
     /// <summary>

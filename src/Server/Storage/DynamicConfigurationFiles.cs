@@ -133,7 +133,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
                 kept.Append(lines[i]).Append('\n');
         }
 
-        // In a properties file a backslash begins an escape.
+        // Use forward slashes, because a backslash starts an escape in a properties file.
         string value = dynamicPath.Replace('\\', '/');
         return kept.Append(Key).Append('=').Append(value).Append('\n').ToString();
     }

@@ -13,7 +13,7 @@ internal static class Retention
     /// <param name="all">All snapshots, newest first.</param>
     /// <param name="logs">Logs, oldest first.</param>
     /// <param name="keep">How many snapshots to keep; 0 keeps everything.</param>
-    /// <returns>The files to delete, the least needed first.</returns>
+    /// <returns>The files to delete, least needed first.</returns>
     public static List<string> Plan(
         IReadOnlyList<SnapshotFile> whole, IReadOnlyList<SnapshotFile> all, IReadOnlyList<(Zxid First, string Path)> logs, int keep)
     {

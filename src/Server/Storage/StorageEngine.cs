@@ -102,7 +102,7 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
     /// <exception cref="DiskException">Fatal: the log accepts no further writes.</exception>
     public void AppendAndFlush(LogBatch batch)
     {
-        // Apache refuses a log that no snapshot precedes.
+        // Apache rejects a log that has no preceding snapshot.
         if (!_hasSnapshot)
             throw new InvalidOperationException("The first snapshot must be durable before the first transaction is logged.");
 

@@ -101,7 +101,7 @@ internal sealed class CorruptLogException(string path, long offset, string reaso
     /// <summary>Where the first bad record begins.</summary>
     public long Offset { get; } = offset;
 
-    /// <summary>What is wrong.</summary>
+    /// <summary>A description of the damage.</summary>
     public string Reason { get; } = reason;
 }
 
@@ -118,6 +118,6 @@ internal sealed class CorruptSnapshotException(string path, long offset, string 
     /// <summary>Where reading ended, in uncompressed bytes.</summary>
     public long Offset { get; } = offset;
 
-    /// <summary>What is wrong.</summary>
+    /// <summary>A description of the damage.</summary>
     public string Reason { get; } = reason;
 }

@@ -102,6 +102,6 @@ internal static class ZnodeOwner
     /// <summary>The time to live in milliseconds.</summary>
     public static long TimeToLiveOf(long owner) => owner & MaxTimeToLive;
 
-    /// <summary>Whether a session owns the znode: only then is it ephemeral.</summary>
+    /// <summary>Whether the owner is a session, which makes the znode ephemeral.</summary>
     public static bool IsSession(long owner) => owner != None && owner != Container && !IsTimeToLive(owner);
 }

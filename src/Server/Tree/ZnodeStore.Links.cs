@@ -96,7 +96,7 @@ internal sealed partial class ZnodeStore
         return true;
     }
 
-    /// <summary>What the znode adds to the digest of the tree.</summary>
+    /// <summary>The znode's contribution to the tree's digest.</summary>
     [SkipLocalsInit]
     public uint DigestOf(int slot)
     {
@@ -125,7 +125,7 @@ internal sealed partial class ZnodeStore
         return (details.PreviousOwned, details.NextOwned);
     }
 
-    /// <summary>The next in the set of an owned znode; 0 for none.</summary>
+    /// <summary>The next slot in the same owner's set; 0 for none.</summary>
     public int NextOwnedOf(int slot) => DetailsOf(slot).NextOwned;
 
     private const int ShortPath = 512;

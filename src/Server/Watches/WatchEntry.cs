@@ -57,7 +57,7 @@ internal struct WatchedPath : IHashedEntry
     /// <summary>The oldest watch.</summary>
     public int First;
 
-    /// <summary>The newest watch.</summary>
+    /// <summary>The newest watch on the path.</summary>
     public int Last;
 
     /// <inheritdoc/>

@@ -12,7 +12,7 @@ internal sealed class WatcherNumbers
     /// <summary>The watcher with this number.</summary>
     public Watcher this[int number] => _watchers[number]!;
 
-    /// <summary>Gives a watcher a number, unless it has one.</summary>
+    /// <summary>Assigns a number to a watcher that has none.</summary>
     public void Enter(Watcher watcher)
     {
         if (watcher.Number != 0)

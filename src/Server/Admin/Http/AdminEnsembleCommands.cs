@@ -67,7 +67,7 @@ internal static class AdminEnsembleCommands
         ];
     }
 
-    /// <summary>Apache describes a set of addresses here. A member of ours has exactly one.</summary>
+    /// <summary>Apache describes a set of addresses here. A Coordination member has exactly one.</summary>
     private static Fields? Address(HostPort? known) => known is not { } address ? null :
     [
         ("empty", false),

@@ -11,7 +11,7 @@ namespace Coordination.Server.Commands;
 internal static class DumpCommand
 {
     /// <summary>Runs the command.</summary>
-    /// <exception cref="StorageException">Something cannot be read.</exception>
+    /// <exception cref="StorageException">A file cannot be read.</exception>
     public static int Run(OfflineRequest request)
     {
         OfflineTarget target = OfflineTarget.Find(request);

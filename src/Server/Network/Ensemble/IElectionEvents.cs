@@ -2,18 +2,18 @@ using System.Net;
 
 namespace Coordination.Server.Network.Ensemble;
 
-/// <summary>What the election transport tells its owner. Called from any thread; nothing here may block.</summary>
+/// <summary>Events that the election transport reports to its owner. They are called from any thread and must not block.</summary>
 internal interface IElectionEvents
 {
-    /// <summary>There is something to take, where there was nothing.</summary>
+    /// <summary>The queue of received input has become non-empty.</summary>
     void Arrived();
 
-    /// <summary>A server could not be connected to.</summary>
+    /// <summary>Connecting to a server failed.</summary>
     void OpenFailed(long server, string reason);
 
-    /// <summary>A connection was closed for what came over it.</summary>
+    /// <summary>A connection was closed because of invalid data or a failed handshake.</summary>
     void Refused(EndPoint? remote, string reason);
 
-    /// <summary>The transport cannot accept any more; without elections the server cannot go on.</summary>
+    /// <summary>The transport can no longer accept connections. This is fatal, because the server needs elections.</summary>
     void Failed(Exception reason);
 }

@@ -9,7 +9,7 @@ internal sealed record LearnerTransportOptions
     /// </summary>
     public int Tries { get; init; } = 7;
 
-    /// <summary>The time between two tries (Apache's <c>leaderConnectDelayDuringRetryMs</c>).</summary>
+    /// <summary>The delay between two connection attempts (Apache's <c>leaderConnectDelayDuringRetryMs</c>).</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time limit for all tries together, and for one handshake: <c>connectToLearnerMasterLimit</c> or <c>initLimit</c>.</summary>

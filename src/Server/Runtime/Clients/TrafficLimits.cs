@@ -78,7 +78,7 @@ internal sealed record TrafficLimits
     /// <summary>How fast sessions may be opened.</summary>
     public ConnectionThrottleOptions Throttle { get; init; } = new();
 
-    /// <summary>How long a connection may live without a session.</summary>
+    /// <summary>How long a connection may stay open without a session.</summary>
     public TimeSpan SessionlessTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a closing connection may take to send its remaining output.</summary>

@@ -87,7 +87,7 @@ internal static class ExpectedData
     /// </summary>
     private static void RequireLog(IDisk disk, StorageOptions storage)
     {
-        // Logs that were left with the snapshots are refused later, with better advice.
+        // If the logs are in the snapshot directory, a later check rejects them with better advice.
         if (!DataDirectory.IsSplit(storage)
             || disk.Exists(Path.Combine(storage.DataLogDirectory!, DataDirectoryLock.FileName))
             || HoldsData(disk, storage.LogFiles)

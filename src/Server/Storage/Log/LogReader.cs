@@ -245,7 +245,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
             + $"then move {loss}");
     }
 
-    /// <summary>False for a file whose creation was interrupted: shorter than a header, or nothing but zeros.</summary>
+    /// <summary>Returns false if the file's creation was interrupted, so that it is shorter than a header or contains only zeros.</summary>
     public static bool HasHeader(IDiskFile file, string path)
     {
         Span<byte> expected = stackalloc byte[FileHeader.Length];

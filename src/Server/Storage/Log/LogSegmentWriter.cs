@@ -53,7 +53,7 @@ internal sealed class LogSegmentWriter : IDisposable
     /// <summary>The number of bytes written, including the header and excluding padding.</summary>
     public long Position { get; private set; }
 
-    /// <summary>Bytes written and not synced.</summary>
+    /// <summary>The number of bytes written since the last fsync.</summary>
     public long Unsynced { get; private set; }
 
     /// <summary>Writes whole records.</summary>
