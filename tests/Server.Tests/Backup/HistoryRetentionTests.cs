@@ -12,7 +12,7 @@ public sealed class HistoryRetentionTests
     private readonly List<TimeSpan> _shortened = [];
 
     [Fact]
-    public void The_whole_period_can_be_restored_from_few_snapshots_and_older_files_go()
+    public void Whole_period_is_restorable_from_few_snapshots_and_older_files_are_purged()
     {
         using TestHistory history = Create();
         for (int i = 0; i < 80; i++)
@@ -29,7 +29,7 @@ public sealed class HistoryRetentionTests
     }
 
     [Fact]
-    public void A_small_disk_loses_the_oldest_history_first_and_the_reserve_wins()
+    public void Low_disk_space_purges_the_oldest_history_first_and_overrides_the_retention_period()
     {
         using TestHistory history = Create();
         for (int i = 0; i < 30; i++)

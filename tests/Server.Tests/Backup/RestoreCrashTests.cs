@@ -21,7 +21,7 @@ public sealed class RestoreCrashTests
     [Theory]
     [InlineData(null)]
     [InlineData("/logs")]
-    public void A_members_directory_has_the_old_data_or_the_new(string? logDirectory) => CrashEverywhere(logDirectory, static (disk, options, tree) =>
+    public void Member_restore_is_atomic_on_a_crash(string? logDirectory) => CrashEverywhere(logDirectory, static (disk, options, tree) =>
     {
         RecoveredState state = RestoredState.Create(tree, RestoreEpoch.Choose(RestoreTarget.HighestEpoch(disk, options), Now), 5000, Now);
         using RestoreTarget target = new(disk, options);
@@ -30,7 +30,7 @@ public sealed class RestoreCrashTests
     });
 
     [Fact]
-    public void A_running_standalone_server_has_the_old_data_or_the_new() => CrashEverywhere(null, static (disk, options, tree) =>
+    public void Online_standalone_restore_is_atomic_on_a_crash() => CrashEverywhere(null, static (disk, options, tree) =>
     {
         using StorageEngine engine = StorageEngine.Open(disk, options);
         new RestoreInstaller(engine, disk, options).Install(new LoadedTree(tree, []), new Zxid(RestoredCount), 5000, Now);

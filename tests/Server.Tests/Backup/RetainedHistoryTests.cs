@@ -12,7 +12,7 @@ public sealed class RetainedHistoryTests
     [Theory]
     [InlineData(null)]
     [InlineData("/logs")]
-    public void Every_zxid_and_time_gives_its_state_and_nothing_is_written(string? logDirectory)
+    public void Every_zxid_and_time_restores_its_state_without_writing_to_the_disk(string? logDirectory)
     {
         using TestHistory history = new TestHistory(logDirectory).Write(5).Snapshot().Write(5).Snapshot().Write(5);
         int operations = history.Disk.Operations;
@@ -100,7 +100,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Damage_matters_only_where_the_point_needs_the_file()
+    public void Damage_fails_only_the_restore_points_that_need_it()
     {
         using TestHistory history = new TestHistory().Write(5).Snapshot().Write(50);
         history.Damage(history.SnapshotPath(5), 100);
@@ -116,7 +116,7 @@ public sealed class RetainedHistoryTests
     [Theory]
     [InlineData(false, "lacks the transactions between 0x5 and 0xb")]
     [InlineData(true, "does not match the digest")]
-    public void A_missing_log_is_noticed(bool beforeNewEpoch, string message)
+    public void Missing_log_is_detected(bool beforeNewEpoch, string message)
     {
         using TestHistory history = new TestHistory().Write(5);
         history.Engine.Roll();
