@@ -13,7 +13,7 @@ public sealed class ImageEnvironmentTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void Variables_replace_the_file_and_have_the_images_defaults()
+    public void Variables_configure_a_server_without_a_file_and_default_to_the_images_values()
     {
         ServerConfiguration configuration = Read(
             "ZOO_MAX_CLIENT_CNXNS=7", "ZOO_4LW_COMMANDS_WHITELIST=ruok, mntr", "ZOO_SYNC_LIMIT=", "ZOO_CFG_EXTRA=snapCount=500 maxCnxns=9");
@@ -28,7 +28,7 @@ public sealed class ImageEnvironmentTests : IDisposable
     [Theory]
     [InlineData(null, "myid=2|clientPort=2182|members=3")]
     [InlineData("3", "myid=3|clientPort=2183|members=3")]
-    public void Servers_make_an_ensemble_and_an_existing_id_file_wins(string? myId, string expected)
+    public void ZOO_SERVERS_configures_an_ensemble_and_an_existing_myid_overrides_ZOO_MY_ID(string? myId, string expected)
     {
         if (myId is not null)
             _files.Write("data/myid", myId);
@@ -75,7 +75,7 @@ public sealed class ImageEnvironmentTests : IDisposable
     }
 
     [Fact]
-    public void Bitnamis_protection_is_not_ignored_without_a_variable_of_the_official_image() => Assert.Contains(
+    public void Bitnami_TLS_variable_is_refused_even_without_variables_of_the_official_image() => Assert.Contains(
         "ZOO_TLS_CLIENT_ENABLE",
         Assert.Throws<ServerConfigurationException>(() => _files.Read(null, ["ZOO_TLS_CLIENT_ENABLE=true"])).Message,
         StringComparison.Ordinal);
