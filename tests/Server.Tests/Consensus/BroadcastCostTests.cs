@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What a write costs in consensus: bytes copied, nothing allocated.</summary>
+/// <summary>The consensus layer copies the bytes of a write but allocates nothing for it.</summary>
 public sealed class BroadcastCostTests
 {
     private const int Batch = 100;

@@ -12,7 +12,7 @@ public sealed class CatchUpTests
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(false, false, false)]
-    public void A_learner_that_is_faster_than_the_writers_joins(bool isOwn, bool isObserver, bool needsSnapshot)
+    public void Learner_catches_up_if_it_is_faster_than_the_writers(bool isOwn, bool isObserver, bool needsSnapshot)
     {
         CoreScript leader = new(sid: 3, voters: 3, observers: 1, options: static options => options with { MaxHistoryBytes = 400 });
         leader.Vote(from: 1, leader: 3);

@@ -5,14 +5,14 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What a quorum has reached, under every order of acknowledgements.</summary>
+/// <summary>The commit point under every order of acknowledgements.</summary>
 public sealed class CommitOrderTests
 {
-    /// <summary>Each server acknowledges 1, 2, ... in order; how the servers' words interleave is tried in every way.</summary>
+    /// <summary>Each server acknowledges its proposals in order. The test tries every interleaving of the servers.</summary>
     [Theory]
     [InlineData(3, 4)]
     [InlineData(5, 2)]
-    public void After_every_interleaving_exactly_what_a_majority_has_is_agreed(int voters, int proposals)
+    public void Commit_point_is_what_a_majority_has_acknowledged_in_every_interleaving(int voters, int proposals)
     {
         Quorum quorum = Quorum.MajorityOf(Enumerable.Range(1, voters).Select(static sid => (long)sid));
         long[] acknowledged = new long[voters];
@@ -22,7 +22,7 @@ public sealed class CommitOrderTests
 
         void Explore()
         {
-            // The marks are those of a state, not of a path; still each path is walked with marks of its own, as they are sorted in place.
+            // A match index sorts its values in place, so each path gets its own instance.
             var marks = new MatchIndex(quorum);
             for (int i = 0; i < voters; i++)
                 marks.Set(i + 1, acknowledged[i]);
@@ -44,7 +44,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Nobody_has_reached_anything_before_a_quorum_has()
+    public void Match_index_reports_no_progress_without_a_quorum()
     {
         var marks = new MatchIndex(Quorum.MajorityOf([1, 2, 3]));
         Assert.Equal(long.MinValue, marks.Reached);
@@ -58,7 +58,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void While_the_configuration_changes_both_quorums_must_have_reached_it()
+    public void Joint_match_index_needs_both_quorums_during_a_reconfiguration()
     {
         var membership = new Membership(new SmallWorld(3).Configuration);
         var marks = new JointMatchIndex(membership);
@@ -79,7 +79,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Syncs_are_answered_in_order_when_a_quorum_answered_a_later_ping_and_all_before_is_committed()
+    public void Syncs_complete_in_order_after_a_quorum_answers_a_later_ping_and_earlier_proposals_commit()
     {
         var syncs = new QuorumSyncs();
         syncs.Add(null, new Zxid(5));

@@ -5,7 +5,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>How a would-be leader gets its epoch.</summary>
+/// <summary>How a prospective leader chooses its epoch.</summary>
 public sealed class EpochAgreementTests
 {
     private static readonly Zxid Last = Zxid.Create(3, 7);
@@ -24,7 +24,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Its_own_accepted_epoch_counts_and_a_single_voter_needs_nobody()
+    public void Single_voter_increments_its_own_accepted_epoch()
     {
         EpochAgreement agreement = Agreement(voters: 1, accepted: 6);
         Assert.Equal(7, agreement.Epoch);
@@ -32,7 +32,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Observers_and_strangers_raise_the_epoch_and_decide_nothing()
+    public void Non_voters_raise_the_epoch_but_do_not_count_toward_the_quorum()
     {
         EpochAgreement agreement = Agreement(voters: 3, observers: 1);
         Assert.False(agreement.Hear(4, 20));
@@ -42,7 +42,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Whoever_comes_after_the_decision_changes_nothing()
+    public void Learner_that_arrives_after_the_decision_does_not_change_the_epoch()
     {
         EpochAgreement agreement = Agreement();
         Assert.True(agreement.Hear(2, 3));
@@ -51,7 +51,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void A_server_heard_twice_is_heard_once()
+    public void Repeated_report_from_one_server_counts_once()
     {
         EpochAgreement agreement = Agreement(voters: 5);
         Assert.False(agreement.Hear(2, 3));
@@ -65,7 +65,7 @@ public sealed class EpochAgreementTests
     [InlineData(3, 8, PromiseVerdict.Ahead)]
     [InlineData(4, 1, PromiseVerdict.Ahead)]
     [InlineData(-1, 900, PromiseVerdict.NotCounted)]
-    internal void Whoever_is_ahead_must_not_help(int current, uint counter, PromiseVerdict expected)
+    internal void Promise_counts_only_if_it_is_new_and_the_follower_is_not_ahead(int current, uint counter, PromiseVerdict expected)
     {
         EpochAgreement agreement = Agreement();
         agreement.Hear(2, 3);
@@ -75,7 +75,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void An_observers_promise_is_no_vote_and_an_empty_distrusted_database_none_either()
+    public void Promises_from_observers_and_untrusted_databases_do_not_count()
     {
         EpochAgreement agreement = Agreement(voters: 3, observers: 1);
         agreement.Hear(2, 3);

@@ -118,7 +118,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void A_member_that_waited_alone_is_a_candidate_as_soon_as_a_quorum_is_there()
+    public void Member_that_waited_alone_becomes_a_candidate_as_soon_as_a_quorum_is_up()
     {
         FaultyWorld world = new(3);
         world[3].Start();
@@ -129,7 +129,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void A_rejected_vote_also_ends_a_withdrawal()
+    public void Withdrawn_member_becomes_a_candidate_again_even_on_a_vote_that_it_rejects()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
         script.Core.Votes.Shun(new(Leader: 1, Zxid: default, PeerEpoch: 0, Round: 0));

@@ -5,7 +5,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What a learner says, packet by packet, and in which order things become durable; the sequences are those recorded from Apache's servers.</summary>
+/// <summary>The packets that a learner sends and the order of its disk writes. The sequences were recorded from Apache servers.</summary>
 public sealed class FollowerScriptTests
 {
     private static readonly string FirstPromise = "AckEpoch 0x0 00000000";
@@ -45,7 +45,7 @@ public sealed class FollowerScriptTests
     private static string Voters(int count) => string.Join('\n', Enumerable.Range(1, count).Select(static id => $"server.{id}=a:{id}:{id + 1000}"));
 
     [Fact]
-    public void A_fresh_start_of_two()
+    public void Follower_of_a_new_ensemble_completes_the_handshake_and_answers_pings()
     {
         (CoreScript script, ScriptLink link) = Reached();
         Assert.Equal(["FollowerInfo 0x0 0000000000000001000100010000000000000000"], link.Says());
@@ -63,7 +63,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_promise_is_on_the_disk_before_it_is_given_and_is_given_once()
+    public void Follower_persists_an_epoch_promise_before_sending_it_and_promises_only_once()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 29), accepted: 1, current: 1);
         link.Says();
@@ -88,7 +88,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public void An_epoch_that_cannot_be_is_not_promised_but_by_a_server_that_knows_none(int accepted, bool refuses)
+    public void Implausible_epoch_is_accepted_only_by_a_server_without_an_epoch(int accepted, bool refuses)
     {
         (CoreScript script, ScriptLink link) = Reached(accepted: accepted, current: accepted);
         link.Says();
@@ -98,7 +98,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void History_then_epoch_then_the_first_acknowledgement()
+    public void Follower_persists_the_history_and_then_the_epoch_before_acknowledging_NEWLEADER()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 1), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x200000000 00010000", "Diff 0x100000003");
@@ -115,7 +115,7 @@ public sealed class FollowerScriptTests
         Assert.Equal((2, 2), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
         Assert.Equal(["Ack 0x200000000"], link.Says());
 
-        // What is in the leader's history is in the log, but in no tree before the leader is established.
+        // The leader's history is logged, but it is not delivered until the leader is established.
         Assert.Empty(script.Delivered);
         script.HoldsDisk = false;
         link.Hears("UpToDate -1");
@@ -126,7 +126,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Commits_may_come_on_either_side_of_NEWLEADER_and_before_UPTODATE()
+    public void Follower_accepts_commits_before_and_after_NEWLEADER_during_synchronization()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 1), accepted: 1, current: 1);
         link.Hears(
@@ -139,7 +139,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Every_proposal_is_acknowledged_by_itself_in_order_when_it_is_on_the_disk()
+    public void Follower_acknowledges_each_proposal_in_order_once_it_is_durable()
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
@@ -152,7 +152,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_commit_waits_for_this_disk_and_one_out_of_order_ends_the_link()
+    public void Commit_is_delivered_only_once_durable_and_an_out_of_order_commit_closes_the_link()
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
@@ -169,7 +169,7 @@ public sealed class FollowerScriptTests
     [InlineData("Proposal 0x100000002 0102")]
     [InlineData("Commit 0x100000001")]
     [InlineData("Revalidate -1 0102")]
-    public void What_a_leader_may_not_say_ends_the_link(string packet)
+    public void Invalid_packet_from_the_leader_closes_the_link(string packet)
     {
         (CoreScript script, ScriptLink link) = Serving();
         link.Hears(packet);
@@ -177,11 +177,11 @@ public sealed class FollowerScriptTests
         Assert.Equal("Looking begins", script.Told[^1]);
     }
 
-    /// <summary>Apache's servers count any number of voters, and take an observer for the member of a group if it has a weight.</summary>
+    /// <summary>Apache servers allow any number of voters, and count an observer with a weight as a member of its group.</summary>
     [Theory]
     [InlineData(65, "")]
     [InlineData(3, "server.4=d:1:2:observer\ngroup.1=1:2:3:4\nweight.4=2")]
-    public void Members_that_only_Apaches_servers_agree_on_are_followed(int voters, string others)
+    public void Follower_accepts_a_configuration_that_only_Apache_would_propose(int voters, string others)
     {
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = $"{Voters(voters)}\n{others}";
@@ -191,9 +191,11 @@ public sealed class FollowerScriptTests
         Assert.Equal(voters, script.Core.Membership.CommittedQuorum.Voters.Length);
     }
 
-    /// <summary>Whoever leads, one of Apache's servers too. Otherwise the members from before both would decide on the second one.</summary>
+    /// <summary>
+    /// This holds under any leader, including Apache. Otherwise the configuration from before both changes would decide on the second.
+    /// </summary>
     [Fact]
-    public void A_second_change_of_members_on_the_way_to_service_shows_that_the_first_is_committed()
+    public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()
     {
         (CoreScript script, ScriptLink link) = Reached(options: static options => options with { ReconfigEnabled = true });
         (script.Configurations[Z(1, 1)], script.Configurations[Z(1, 2)]) = (Voters(3), Voters(4));
@@ -205,13 +207,16 @@ public sealed class FollowerScriptTests
         Assert.Equal((Z(1, 1).Value, Z(1, 2).Value), (script.Core.Membership.Committed.Version, script.Core.Membership.Proposed?.Version));
     }
 
-    /// <summary>At once: the link may break before UPTODATE, and as the next leader this server would take the change for one of its log.</summary>
+    /// <summary>
+    /// The follower must forget it immediately. If the link broke before UPTODATE and this server became the leader, it would treat the
+    /// change as part of its own log.
+    /// </summary>
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void A_change_that_was_only_heard_of_is_forgotten_when_the_history_passes_it_by(bool isInHistory, bool bySnapshot)
+    public void Unlogged_reconfiguration_is_forgotten_when_the_leaders_history_skips_it(bool isInHistory, bool bySnapshot)
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 5)] = Voters(3);
@@ -232,7 +237,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void So_it_is_behind_a_later_snapshot_whose_leader_does_not_know_it(bool isKnown)
+    public void Unlogged_reconfiguration_is_forgotten_after_a_later_snapshot_that_lacks_it(bool isKnown)
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
@@ -248,7 +253,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Members_that_cannot_be_counted_end_the_link_each_time_they_come_and_nothing_else()
+    public void Configuration_with_too_many_voters_closes_the_link_each_time_and_is_not_logged()
     {
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = Voters(300);
@@ -258,7 +263,7 @@ public sealed class FollowerScriptTests
         Assert.Null(script.Core.Membership.Proposed);
         Assert.Equal("Looking begins", script.Told[^1]);
 
-        // The leader is still there, and would be found at once.
+        // The follower waits one tick, because it would find the same leader again immediately.
         script.Advance(script.Core.Options.Tick - 1);
         Assert.Empty(script.Network);
         script.Advance(1);
@@ -272,7 +277,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_role_is_left_when_all_is_on_the_disk_and_only_then_is_there_a_vote()
+    public void Follower_that_loses_its_leader_votes_only_after_its_log_is_durable()
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
@@ -287,7 +292,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void An_entry_of_a_later_epoch_raises_the_current_one_before_there_is_a_vote()
+    public void Logged_entry_of_a_later_epoch_raises_the_current_epoch_before_the_first_vote()
     {
         var script = new CoreScript(sid: 1, last: Z(4, 2), accepted: 3, current: 3);
         Assert.Equal((4, 4), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
@@ -296,7 +301,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_log_that_is_cut_is_cut_before_anything_is_logged_behind_it()
+    public void Truncation_completes_before_later_entries_are_logged()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x200000000 00010000");
@@ -313,7 +318,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_log_that_cannot_be_cut_is_replaced_at_the_next_attempt_with_the_same_leader()
+    public void Follower_requests_a_snapshot_from_the_same_leader_after_a_failed_truncation()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x200000000 00010000");
@@ -330,7 +335,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_log_that_cannot_be_cut_is_replaced_by_a_leader_that_comes_again_with_a_later_epoch()
+    public void Follower_requests_a_snapshot_in_a_later_epoch_after_a_failed_truncation()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x200000000 00010000");
@@ -345,7 +350,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_log_that_could_not_be_cut_counts_again_behind_an_epoch_of_its_own()
+    public void Server_reports_its_log_again_after_a_failed_truncation_once_it_has_started_its_own_epoch()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x200000000 00010000");
@@ -369,7 +374,7 @@ public sealed class FollowerScriptTests
     [InlineData("Snapshot 0x100000007", false)]
     [InlineData("Diff 0x100000007", true)]
     [InlineData("Truncate 0x100000007", true)]
-    public void Who_may_have_lost_its_disk_has_no_history_to_tell_of_before_it_has_a_leaders_snapshot(string plan, bool isRefused)
+    public void Untrusted_server_reports_no_history_until_it_has_installed_a_snapshot(string plan, bool isRefused)
     {
         CoreScript script = new(sid: 1, voters: 3, isTrusted: false);
         Assert.All(script.Network, static order => Assert.Equal(-1, order.Notification.Zxid.Value));
@@ -397,7 +402,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_snapshot_takes_the_place_of_everything_in_one_step_when_the_history_is_complete()
+    public void Snapshot_and_following_entries_are_installed_atomically_at_NEWLEADER()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x300000000 00010000");
@@ -408,7 +413,7 @@ public sealed class FollowerScriptTests
         script.DiskOrders.Clear();
         script.Turn(core => core.SnapshotLoaded(link.Link));
 
-        // Apache's image may hold some of what follows already; those come again, and are passed over.
+        // An Apache snapshot may already contain some of the following entries. The follower skips those.
         link.Hears(CoreScript.Packet("Proposal", Z(2, 7)), "Commit 0x200000007", CoreScript.Packet("Proposal", Z(2, 8)), "Commit 0x200000008");
         Assert.Empty(script.DiskOrders);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
@@ -419,9 +424,11 @@ public sealed class FollowerScriptTests
         Assert.Equal(["Ack 0x300000000"], link.Says());
     }
 
-    /// <summary>Apache's leader queues what is committed and what is open before it writes the image, which then holds some of both.</summary>
+    /// <summary>
+    /// An Apache leader queues committed and outstanding proposals before it writes the snapshot, which can then contain some of both.
+    /// </summary>
     [Fact]
-    public void Commits_of_what_a_snapshot_holds_may_come_behind_a_proposal_that_it_does_not_hold()
+    public void Follower_accepts_commits_contained_in_the_snapshot_after_a_newer_proposal()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x20000000a");
@@ -436,7 +443,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_snapshot_whose_link_is_lost_is_thrown_away()
+    public void Snapshot_is_discarded_if_the_link_is_lost()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x200000007");
@@ -447,7 +454,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void An_observer_says_so_logs_what_is_committed_and_acknowledges_no_entry()
+    public void Observer_identifies_itself_and_delivers_commits_without_acknowledging_them()
     {
         (CoreScript script, ScriptLink link) = Reached(sid: 3, observers: 1);
         Assert.Equal(["ObserverInfo 0x0 0000000000000003000100010000000000000000"], link.Says());
@@ -463,7 +470,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_silent_leader_is_left_after_the_limit_of_its_time()
+    public void Follower_leaves_a_leader_that_is_silent_for_syncLimit()
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.Advance(4000);
@@ -476,7 +483,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void A_leader_that_cannot_be_reached_is_looked_for_anew()
+    public void Unreachable_leader_causes_a_new_election()
     {
         var script = new CoreScript(sid: 1);
         script.Vote(from: 2, leader: 2);

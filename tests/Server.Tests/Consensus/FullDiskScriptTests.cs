@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.World;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// A member whose disk is nearly full looks for the leader, because it seemed to be needed. It is given history only if it is: an established
-/// leader that has a quorum without it sends it back to rest.
+/// A member with a nearly full disk rejoins when it seems to be needed for the quorum. The leader synchronizes it only if it is needed, and
+/// otherwise suspends it again with a <c>Rest</c> packet.
 /// </summary>
 public sealed class FullDiskScriptTests
 {
@@ -17,7 +17,7 @@ public sealed class FullDiskScriptTests
     [Theory]
     [InlineData("00010001", true)]
     [InlineData("00010000", false)]
-    public void A_leader_of_ours_hears_of_the_disk_ahead_of_the_promise_and_one_of_Apaches_never(string version, bool isTold)
+    public void Follower_reports_a_full_disk_before_its_promise_and_only_to_a_Coordination_leader(string version, bool isTold)
     {
         var script = new CoreScript(sid: 1);
         script.Turn(static core => core.SetDiskFull(true));
@@ -29,7 +29,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Who_is_sent_to_rest_in_place_of_history_rests_and_knows_whom_it_would_follow()
+    public void Follower_suspended_before_synchronization_remembers_its_leader()
     {
         var script = new CoreScript(sid: 1, voters: 3);
         script.Turn(static core => core.SetDiskFull(true));
@@ -43,7 +43,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void An_established_leader_with_a_quorum_of_room_answers_a_full_disk_with_rest()
+    public void Leader_suspends_a_follower_with_a_full_disk_unless_the_quorum_needs_it()
     {
         (CoreScript script, ScriptLink[] links) = Leads(voters: 3);
         script.Turn(core => core.Lost(links[0].Link));
@@ -55,7 +55,7 @@ public sealed class FullDiskScriptTests
         Assert.Equal([Rest], again.Says());
         Assert.True(again.IsClosed);
 
-        // One that is needed is taken as it is.
+        // Now the quorum needs this follower, so the leader synchronizes it despite its full disk.
         script.Turn(core => core.Lost(links[1].Link));
         again = script.Comes(isOwn: true, sid: 1, accepted: 1);
         again.Says();
@@ -64,7 +64,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void A_leader_that_others_will_establish_lets_a_full_disk_wait_for_that()
+    public void New_leader_defers_a_follower_with_a_full_disk_until_the_others_establish_it()
     {
         var script = new CoreScript(sid: 5, voters: 5, last: Zxid.Create(1, 1), accepted: 1, current: 1);
         for (long sid = 1; sid < 5; sid++)
@@ -83,7 +83,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void If_the_others_do_not_get_there_the_full_disk_does_not_wait_for_long()
+    public void New_leader_synchronizes_a_follower_with_a_full_disk_if_the_others_take_too_long()
     {
         var script = new CoreScript(sid: 3, voters: 3, last: Zxid.Create(1, 1), accepted: 1, current: 1);
         for (long sid = 1; sid < 3; sid++)
@@ -99,7 +99,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void While_one_with_room_is_away_the_reserve_takes_writes_up_to_a_size_and_for_a_time()
+    public void Leader_writes_into_a_disk_reserve_for_limited_bytes_and_time_while_a_healthy_follower_is_down()
     {
         (CoreScript script, ScriptLink[] links) = Leads(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.Turn(core => core.Lost(links[1].Link));
@@ -128,7 +128,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void A_new_link_or_a_new_election_gives_no_more_of_the_reserve_but_room_does()
+    public void Reserve_allowance_is_renewed_by_free_space_but_not_by_a_reconnect()
     {
         (CoreScript script, ScriptLink[] links) = Leads(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.Turn(core => core.Lost(links[1].Link));
@@ -142,7 +142,7 @@ public sealed class FullDiskScriptTests
 
         Assert.True(script.Core.RefusesWrites);
 
-        // The one with room is back for a moment, and the full one is sent to rest and comes again.
+        // The follower with free space returns briefly, while the one with the full disk disconnects and then reconnects.
         ScriptLink other = Returns(script, sid: 2, Zxid.Create(1, 3));
         Assert.False(script.Core.RefusesWrites);
         script.Turn(core => core.Lost(full.Link));
@@ -157,19 +157,19 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Where_nobody_with_room_is_away_writes_are_refused_at_once()
+    public void Leader_refuses_writes_immediately_if_every_follower_has_a_full_disk()
     {
         (CoreScript script, ScriptLink[] links) = Leads(voters: 3);
         links[0].Hears(Full);
         Assert.False(script.Core.RefusesWrites);
 
-        // It rests now, and that is known of it.
+        // The leader remembers that this follower is suspended with a full disk.
         script.Turn(core => core.Lost(links[0].Link));
         links[1].Hears(Full);
         Assert.True(script.Core.RefusesWrites);
     }
 
-    /// <summary>A voter comes back to the leader of epoch 1 with all that it had, and has come to serve again.</summary>
+    /// <summary>Reconnects a voter to the leader of epoch 1 with its history intact, and completes its synchronization.</summary>
     private static ScriptLink Returns(CoreScript script, long sid, Zxid last, params string[] first)
     {
         ScriptLink link = script.Comes(isOwn: true, sid, accepted: 1);
@@ -179,7 +179,7 @@ public sealed class FullDiskScriptTests
         return link;
     }
 
-    /// <summary>The last of some leads epoch 1, and the others follow.</summary>
+    /// <summary>The voter with the highest ID leads epoch 1, and the others follow.</summary>
     private static (CoreScript Script, ScriptLink[] Links) Leads(int voters, Func<ZabOptions, ZabOptions>? options = null)
     {
         var script = new CoreScript(sid: voters, voters, options: options);

@@ -5,7 +5,8 @@ using Coordination.Server.Tests.Consensus.World;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// Leadership goes to a follower that has shown that it can lead, and until then nobody waits for it. Server 3 of three leads, or 5 of five.
+/// Leadership is transferred only to a follower that has acknowledged a probe entry, and writes continue until then. The voter with the
+/// highest ID leads.
 /// </summary>
 public sealed class HandOverScriptTests
 {
@@ -14,7 +15,7 @@ public sealed class HandOverScriptTests
     private static readonly Zxid First = Zxid.Create(1, 1);
 
     [Fact]
-    public void A_silent_follower_is_passed_over()
+    public void Transfer_skips_a_silent_follower()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         Assert.True(script.Core.HasSuccessor);
@@ -27,7 +28,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void Whoever_is_named_and_silent_costs_no_write_its_time_and_is_given_up_with_a_reason()
+    public void Transfer_to_a_silent_follower_delays_no_write_and_fails_with_a_reason()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => Assert.True(core.HandOverTo(1)));
@@ -45,7 +46,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void Writes_wait_for_a_tick_at_most_if_the_disk_of_the_successor_hangs_at_last()
+    public void Writes_wait_at_most_one_tick_if_the_successors_disk_hangs_after_the_probe()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => core.HandOverTo(1));
@@ -62,7 +63,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void A_disk_that_took_long_for_the_question_has_as_long_for_what_stands_behind_it()
+    public void Successor_that_was_slow_to_acknowledge_the_probe_gets_as_long_for_the_remaining_entries()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => core.HandOverTo(1));
@@ -77,7 +78,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void If_nobody_is_named_another_one_can_take_what_the_first_does_not_get()
+    public void Transfer_without_a_target_picks_the_follower_that_catches_up_first()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => core.HandOverTo(null));
@@ -88,7 +89,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void What_was_proposed_before_proves_nothing()
+    public void Acknowledging_a_proposal_from_before_the_transfer_does_not_qualify_the_successor()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Propose();
@@ -101,7 +102,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void Leadership_is_handed_over_when_all_is_committed_and_the_successor_has_it()
+    public void Transfer_completes_when_all_entries_are_committed_and_the_successor_has_them()
     {
         (CoreScript script, ScriptLink[] followers) = Leads(voters: 5);
         script.Turn(static core => core.HandOverTo(2));
@@ -117,7 +118,7 @@ public sealed class HandOverScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_leader_whose_successor_goes_before_it_has_everything_goes_on_at_once(bool comesAgain)
+    public void Leader_resumes_writes_immediately_if_the_successor_disconnects_before_catching_up(bool comesAgain)
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => core.HandOverTo(1));
@@ -133,7 +134,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void Nobody_whose_disk_is_full_is_taken_where_others_have_room()
+    public void Transfer_skips_a_follower_with_a_full_disk_if_others_have_free_space()
     {
         (CoreScript script, ScriptLink[] followers) = Leads(voters: 5);
         followers[0].Hears(DiskFull);
@@ -146,7 +147,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_is_full_passes_a_silent_follower_over_and_refuses_no_writes_meanwhile()
+    public void Leader_with_a_full_disk_keeps_accepting_writes_and_transfers_to_a_responsive_follower()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => core.SetDiskFull(true));

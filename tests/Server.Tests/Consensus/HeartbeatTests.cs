@@ -34,7 +34,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void A_follower_that_hears_from_the_winner_only_after_the_election_watches_it()
+    public void Follower_applies_the_heartbeat_timeout_to_a_winner_first_heard_after_the_election()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
         script.Vote(from: 1, leader: 3);
@@ -78,7 +78,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void The_longer_of_two_timeouts_applies()
+    public void Longer_of_two_heartbeat_timeouts_applies()
     {
         FaultyWorld world = new FaultyWorld(3, options: static o => o.Sid == 1 ? o with { HeartbeatTimeout = 12_000 } : o).StartLedByFirst();
         Assert.False(world.Run(10_000, () => !world[2].IsServing));
@@ -108,7 +108,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void A_pause_of_the_observing_side_does_not_count_as_silence()
+    public void Pause_of_the_local_process_does_not_count_as_silence_of_its_peers()
     {
         FaultyWorld world = new FaultyWorld(3).StartLedByFirst();
         world.World.Advance(10_000);

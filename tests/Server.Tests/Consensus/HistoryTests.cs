@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The end of the log in memory.</summary>
+/// <summary>The tail of the log that is kept in memory.</summary>
 public sealed class HistoryTests
 {
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
@@ -48,7 +48,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Marks_never_exceed_the_history_and_what_is_committed_never_shrinks()
+    public void Persisted_and_committed_zxids_cannot_exceed_the_history_and_commits_cannot_regress()
     {
         var history = new History(Z(1, 4), 1000);
         history.Append(Z(1, 5), Bytes(40));
@@ -58,7 +58,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Memory_is_given_back_from_the_beginning_but_never_what_is_not_delivered()
+    public void Oldest_entries_are_evicted_only_after_delivery()
     {
         var history = new History(Z(1, 0), maxBytes: 200);
         for (uint i = 1; i <= 20; i++)
@@ -92,7 +92,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void A_cut_takes_marks_and_entries_back_and_a_cut_below_memory_leaves_nothing()
+    public void Truncation_rewinds_the_history_and_empties_it_if_the_target_precedes_memory()
     {
         var history = new History(Z(1, 0), 1000);
         for (uint i = 1; i <= 5; i++)
@@ -116,7 +116,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Entries_of_every_size_come_back_as_they_went_in()
+    public void Entries_of_random_sizes_are_read_back_unchanged()
     {
         var chance = new Random(5);
         var history = new History(Z(1, 0), maxBytes: 300_000);

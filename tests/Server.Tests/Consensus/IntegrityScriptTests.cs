@@ -61,7 +61,7 @@ public sealed class IntegrityScriptTests
     [InlineData(1, 500u, 1000u, true)]
     [InlineData(1, 500u, 500u, false)]
     [InlineData(0, 0u, 1000u, true)]
-    public void A_restarted_member_stays_out_if_the_leader_skips_what_it_has_committed(int epoch, uint leaderEnd, uint committed, bool staysOut)
+    public void Restarted_member_refuses_a_leader_whose_history_skips_its_commits(int epoch, uint leaderEnd, uint committed, bool staysOut)
     {
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, committed));
         ScriptLink link = Follow(script);
@@ -74,7 +74,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(1000, false)]
     [InlineData(2000, true)]
-    public void A_member_stays_out_if_the_leader_has_another_epoch_with_the_same_number(long time, bool staysOut)
+    public void Member_refuses_a_leader_with_a_different_epoch_of_the_same_number(long time, bool staysOut)
     {
         CoreScript script = Member(Z(2, 5), Z(2, 5));
         script.Core.Guard.Delivered(Z(1, 100), Z(2, 1), time: 1000);
@@ -85,7 +85,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void History_without_a_record_is_not_truncated_but_replaced_by_a_snapshot()
+    public void History_without_a_commit_record_is_replaced_by_a_snapshot_instead_of_truncated()
     {
         CoreScript script = Member(Z(1, 1000), Zxid.Zero);
         ScriptLink link = Follow(script);
@@ -96,7 +96,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void A_leader_that_describes_nothing_cannot_truncate_committed_transactions_by_sending_later_ones()
+    public void Leader_without_a_history_description_cannot_truncate_committed_transactions_by_sending_later_ones()
     {
         CoreScript script = Member(Z(1, 1000), Z(1, 900));
         ScriptLink link = Follow(script);
@@ -110,7 +110,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_leader_that_describes_nothing_cannot_replace_standalone_or_foreign_data_with_a_snapshot(int epoch)
+    public void Leader_without_a_history_description_cannot_replace_standalone_or_foreign_data_with_a_snapshot(int epoch)
     {
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, 1000));
         ScriptLink link = Follow(script);
@@ -124,7 +124,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public void History_without_a_record_is_quarantined_if_the_leader_lacks_its_end(int room, bool joins)
+    public void History_without_a_commit_record_is_quarantined_if_the_leader_lacks_its_tail(int room, bool joins)
     {
         CoreScript script = Member(Z(1, 1000), Zxid.Zero, room);
         ScriptLink link = Follow(script);
@@ -172,7 +172,7 @@ public sealed class IntegrityScriptTests
     [InlineData(1, PeerState.Leading, 0, 1, false)]
     [InlineData(4, PeerState.Looking, ElectionNotification.NoVote, ElectionNotification.NoVote, false)]
     [InlineData(1, PeerState.Looking, -1, 0, true)]
-    public void Empty_members_found_no_ensemble_beside_a_member_with_history(long sid, PeerState state, long zxid, long epoch, bool leads)
+    public void Empty_members_elect_no_leader_while_another_member_has_history(long sid, PeerState state, long zxid, long epoch, bool leads)
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: Extended);
         script.Vote(from: 2, leader: 3);
@@ -196,12 +196,12 @@ public sealed class IntegrityScriptTests
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
     }
 
-    /// <summary>Its damage was found after its log was opened, or before, when nothing records a commit yet.</summary>
+    /// <summary>The damage was found either after the log was opened, or before that, when no commit had been recorded yet.</summary>
     [Theory]
     [InlineData(1000u, false, false)]
     [InlineData(0u, true, false)]
     [InlineData(0u, false, true)]
-    public void Empty_members_found_no_ensemble_beside_a_damaged_standalone_server(uint committed, bool hasFiles, bool leads)
+    public void Empty_members_elect_no_leader_while_a_damaged_standalone_server_has_data(uint committed, bool hasFiles, bool leads)
     {
         CoreScript damaged = new(sid: 1, voters: 3, options: Extended, isTrusted: false, starts: start => start with
         {
@@ -218,7 +218,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_foreign_leader_keeps_a_member_out_but_is_no_refusal_that_gives_up_its_history(bool inElection)
+    public void Foreign_leader_keeps_a_member_out_without_being_recorded_as_a_refused_leader(bool inElection)
     {
         CoreScript script = Member(Z(1, 500), Z(1, 500));
         IdentityView foreign = new(true, Theirs, Z(1, 1), Z(2, 7), IsCommitted: true);

@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>Syncs, requests, deadlines, and how leadership ends.</summary>
+/// <summary>How a leader handles syncs, forwarded requests and timeouts, and when it steps down.</summary>
 public sealed class LeaderRelayTests
 {
     // Session 7, request 1, setData.
@@ -29,7 +29,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_sync_of_a_client_here_is_confirmed_when_a_quorum_answered_a_ping_sent_after_it()
+    public void Local_sync_is_confirmed_when_a_quorum_answers_a_later_ping()
     {
         (CoreScript script, ScriptLink[] followers) = Established(followers: 4);
         script.Turn(static core => core.ConfirmSync(null));
@@ -42,7 +42,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_ping_sent_before_the_sync_proves_nothing()
+    public void Reply_to_an_earlier_ping_does_not_confirm_a_sync()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Advance(500);
@@ -55,7 +55,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_learners_sync_is_answered_behind_the_commits_before_it()
+    public void Learner_sync_is_answered_after_the_commits_that_precede_it()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         Zxid zxid = script.Propose();
@@ -68,7 +68,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void The_server_that_has_asked_is_sent_to_first()
+    public void Proposal_and_commit_go_first_to_the_follower_that_forwarded_the_request()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         followers[1].Hears($"Request -1 {Header}AA");
@@ -80,7 +80,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Requests_of_an_Apache_server_wait_behind_its_sync()
+    public void Requests_from_an_Apache_follower_wait_for_its_pending_sync()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
         script.Turn(core => core.ConfirmSync(followers[0].Link));
@@ -93,9 +93,9 @@ public sealed class LeaderRelayTests
             script.Told.FindAll(static told => told.StartsWith("request", StringComparison.Ordinal)));
     }
 
-    /// <summary>One of them may be what opens that very session: then it would be said that there is none.</summary>
+    /// <summary>One of the held requests may create that session, and an early revalidation would report it as missing.</summary>
     [Fact]
-    public void A_question_for_a_session_does_not_overtake_the_requests_of_its_Apache_server()
+    public void Revalidation_does_not_overtake_held_requests_of_an_Apache_follower()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
         script.Turn(core => core.ConfirmSync(followers[0].Link));
@@ -107,7 +107,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_request_that_cannot_be_read_is_its_senders_fault_also_behind_a_sync()
+    public void Malformed_request_after_a_pending_sync_closes_only_the_senders_link()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
         script.Turn(core => core.ConfirmSync(followers[0].Link));
@@ -119,7 +119,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Of_requests_that_wait_behind_a_sync_only_so_many_bytes_are_kept()
+    public void Link_is_closed_when_requests_held_for_a_sync_exceed_the_byte_limit()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false, options: static options => options with { MaxHeldBytes = 160 });
         script.Turn(core => core.ConfirmSync(followers[0].Link));
@@ -134,7 +134,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void What_a_ping_brings_and_asks_goes_up()
+    public void Session_touches_and_revalidations_are_passed_to_the_replica()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Advance(500);
@@ -146,9 +146,9 @@ public sealed class LeaderRelayTests
         Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].Says());
     }
 
-    /// <summary>It would drop the second answer for 7, wait for it ever after, and drop all others meanwhile.</summary>
+    /// <summary>Otherwise Apache would drop the second response for session 7, wait for it forever and drop all other responses.</summary>
     [Fact]
-    public void An_observer_master_of_Apaches_is_answered_in_the_order_of_its_questions()
+    public void Apache_observer_master_receives_revalidation_responses_in_request_order()
     {
         (CoreScript script, ScriptLink[] followers) = Established(
             isOwn: false, options: static options => options with { HasObserverMasters = true });
@@ -161,7 +161,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Without_a_quorum_for_a_tick_a_leader_stops()
+    public void Leader_steps_down_after_a_tick_without_a_quorum()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Turn(core => core.Lost(followers[0].Link));
@@ -173,7 +173,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void When_its_voters_hold_a_later_election_a_leader_does_not_wait_for_them()
+    public void Leader_steps_down_immediately_when_its_voters_start_a_later_election()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         Looks(1, later: 1);
@@ -192,7 +192,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_learner_that_says_nothing_or_acknowledges_nothing_is_given_up()
+    public void Leader_disconnects_a_learner_that_is_silent_or_stops_acknowledging()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Propose();
@@ -211,7 +211,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Nobody_who_never_comes_is_waited_for_longer_than_the_limit()
+    public void Leader_without_followers_steps_down_after_initLimit()
     {
         var script = new CoreScript(sid: 2);
         script.Vote(from: 1, leader: 2);
@@ -222,7 +222,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Learners_that_come_before_the_leader_knows_are_kept_for_it()
+    public void Learner_that_connects_during_the_election_is_kept_only_if_the_server_soon_leads()
     {
         var script = new CoreScript(sid: 2);
         ScriptLink early = script.Comes(isOwn: true, sid: 1, accepted: 0);
@@ -242,7 +242,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_voters_higher_epoch_is_given_way_to_once_and_saved_first()
+    public void Leader_persists_a_voters_higher_epoch_and_then_steps_down()
     {
         (CoreScript script, _) = Established();
         script.HoldsDisk = true;
@@ -258,8 +258,8 @@ public sealed class LeaderRelayTests
 
     [Theory]
     [InlineData(4, 9)] // not a voter
-    [InlineData(1, 2_000_000_000)] // not to be believed
-    public void Nobody_else_brings_a_leader_down(long sid, int accepted)
+    [InlineData(1, 2_000_000_000)] // implausibly high
+    public void Leader_ignores_a_higher_epoch_that_is_implausible_or_from_a_non_voter(long sid, int accepted)
     {
         (CoreScript script, _) = Established(observers: 1);
         ScriptLink ahead = script.Comes(isOwn: true, sid, accepted, isObserver: sid == 4);
@@ -270,7 +270,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void A_follower_that_is_named_leads_without_an_election()
+    public void Designated_successor_leads_without_an_election()
     {
         var script = new CoreScript(sid: 1, voters: 3);
         script.Vote(from: 3, leader: 3);
@@ -281,7 +281,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Ahead_of_the_counters_limit_a_new_epoch_begins()
+    public void Leader_starts_a_new_epoch_at_the_zxid_counter_limit()
     {
         (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { CounterLimit = 3 });
         Zxid last = default;
@@ -299,7 +299,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void While_the_configuration_changes_its_entry_needs_both_quorums_and_activates_it()
+    public void Reconfiguration_is_committed_and_activated_only_with_both_quorums()
     {
         (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { ReconfigEnabled = true });
         ScriptLink joiner = script.Comes(isOwn: true, sid: 4, accepted: 0);

@@ -4,12 +4,12 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What a leader says, packet by packet; the sequences are those recorded from Apache's servers.</summary>
+/// <summary>The packets that a leader sends. The sequences were recorded from Apache servers.</summary>
 public sealed class LeaderScriptTests
 {
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
-    /// <summary>Leads epoch 1 with one follower, server 1 of two or more.</summary>
+    /// <summary>An established leader of epoch 1, and the link of its follower with ID 1.</summary>
     private static (CoreScript Leader, ScriptLink Follower) Established(
         bool isOwn = true, int voters = 2, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
     {
@@ -32,7 +32,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void A_fresh_start_of_two()
+    public void Leader_of_a_new_ensemble_completes_the_handshake_and_sends_pings()
     {
         var script = new CoreScript(sid: 2);
         script.Vote(from: 1, leader: 2);
@@ -53,7 +53,7 @@ public sealed class LeaderScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_stranger_that_names_the_last_epoch_of_all_is_turned_away_and_raises_nothing(bool comesEarly)
+    public void Unknown_server_with_an_epoch_near_the_maximum_is_rejected_without_raising_the_epoch(bool comesEarly)
     {
         var script = new CoreScript(sid: 3, voters: 3);
         ScriptLink? early = comesEarly ? script.Comes(isOwn: false, sid: 99, accepted: int.MaxValue - 1) : null;
@@ -64,9 +64,9 @@ public sealed class LeaderScriptTests
         Assert.Equal(["LeaderInfo 0x100000000 00010000"], script.Comes(isOwn: false, sid: 1, accepted: 0).Says());
     }
 
-    /// <summary>Their count may be over before that of the leader is.</summary>
+    /// <summary>The followers may finish their elections before the leader does.</summary>
     [Fact]
-    public void All_other_voters_may_come_before_the_leader_knows_that_it_leads()
+    public void All_other_voters_can_connect_before_the_leader_finishes_its_election()
     {
         var script = new CoreScript(sid: Quorum.MaxVoters, voters: Quorum.MaxVoters);
         ScriptLink[] early = [.. Enumerable.Range(1, Quorum.MaxVoters - 1).Select(sid => script.Comes(isOwn: true, sid, accepted: 0))];
@@ -74,13 +74,13 @@ public sealed class LeaderScriptTests
     }
 
     /// <summary>
-    /// It begins at round 1 again, hears of a leader whom nobody else follows, and cannot come back (ZOOKEEPER-3109). One that is only behind with
-    /// its count is waited for, also with short ticks.
+    /// The restarted voter begins at round 1, learns of a leader without followers and cannot rejoin (ZOOKEEPER-3109). The leader still
+    /// waits for a voter that is only slow to finish its election, even with short ticks.
     /// </summary>
     [Theory]
     [InlineData(100)]
     [InlineData(1000)]
-    public void A_new_leader_elects_again_if_the_voter_that_it_needs_was_started_again(int tick)
+    public void New_leader_starts_an_election_if_the_voter_that_it_needs_has_restarted(int tick)
     {
         var script = new CoreScript(sid: 2, voters: 3, options: options => options with { Tick = tick });
         script.Turn(static core => core.SetReachable(3, isReachable: false));
@@ -96,11 +96,11 @@ public sealed class LeaderScriptTests
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
     }
 
-    /// <summary>An entry that changes nothing would be proposed to stand behind what it has, and another one, and so on for ever.</summary>
+    /// <summary>Otherwise the leader would propose empty entries forever, trying to get past the learner's zxid.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Whoever_says_that_it_has_what_was_never_proposed_is_turned_away(bool isEstablished)
+    public void Learner_that_reports_a_zxid_that_was_never_proposed_is_rejected(bool isEstablished)
     {
         CoreScript script = isEstablished ? Established(voters: 3).Leader : new CoreScript(sid: 3, voters: 3);
         ScriptLink? follower = null;
@@ -118,9 +118,9 @@ public sealed class LeaderScriptTests
         Assert.Equal((true, Zxid.Zero), (script.Core.MayPropose, script.Core.History.Last));
     }
 
-    /// <summary>Two are needed here: without its own word the leader would never again have a quorum's.</summary>
+    /// <summary>The quorum needs both voters, so the leader could never reach it again if it lost its own acknowledgement.</summary>
     [Fact]
-    public void Whoever_comes_under_the_leaders_own_number_is_turned_away_and_leaves_it_its_voice()
+    public void Learner_with_the_leaders_id_is_rejected_and_the_leader_keeps_its_vote()
     {
         (CoreScript script, ScriptLink follower) = Established();
         ScriptLink stranger = script.Comes(isOwn: false, sid: 2, accepted: 1);
@@ -132,7 +132,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void A_follower_that_was_away_gets_what_it_missed_and_makes_no_second_promise()
+    public void Reconnecting_follower_receives_missed_entries_without_a_second_promise()
     {
         (CoreScript script, ScriptLink follower) = Established();
         for (uint i = 1; i <= 3; i++)
@@ -159,7 +159,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Outstanding_proposals_come_behind_NEWLEADER_and_their_commits_behind_them()
+    public void Outstanding_proposals_are_sent_after_NEWLEADER_and_before_their_commits()
     {
         (CoreScript script, ScriptLink follower) = Established(voters: 3);
         Zxid first = script.Propose();
@@ -179,7 +179,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void One_of_ours_that_is_ahead_in_the_same_epoch_cuts_its_log()
+    public void Coordination_follower_that_is_ahead_in_the_same_epoch_is_told_to_truncate()
     {
         (CoreScript script, ScriptLink follower) = Established();
         follower.Hears($"Ack {script.Propose()}");
@@ -190,7 +190,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void One_of_Apaches_that_must_forget_an_old_tail_waits_until_an_empty_entry_behind_it_is_committed()
+    public void Apache_follower_with_a_stale_tail_gets_a_snapshot_after_an_empty_entry_is_committed()
     {
         var script = new CoreScript(sid: 3, voters: 3, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 3, Z(3, 40), epoch: 4);
@@ -213,7 +213,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void A_stranger_to_the_epochs_of_the_leader_gets_a_snapshot_behind_an_empty_entry_before_anybody_is_established()
+    public void Apache_follower_with_a_stale_tail_gets_a_snapshot_and_an_empty_entry_from_an_unestablished_leader()
     {
         var script = new CoreScript(sid: 2, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 2, Z(3, 40), epoch: 4);
@@ -233,7 +233,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Acknowledgements_of_old_entries_may_come_before_that_of_the_history_and_behind_it()
+    public void Leader_tolerates_acknowledgements_of_old_entries_before_and_after_the_NEWLEADER_ack()
     {
         var script = new CoreScript(sid: 2, last: Z(2, 2), accepted: 2, current: 2);
         script.Vote(from: 1, leader: 2, Z(2, 2), epoch: 2);
@@ -249,11 +249,11 @@ public sealed class LeaderScriptTests
         Assert.Equal(["UpToDate -1"], apache.Says());
     }
 
-    /// <summary>It has to wait for the others, and is told that its leader is there: Apache's servers give up by themselves otherwise.</summary>
+    /// <summary>The leader pings the waiting follower, because an Apache server would otherwise time out.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Whoever_has_the_history_first_is_not_given_up_before_a_quorum_has_it(bool isOwn)
+    public void First_synchronized_follower_stays_connected_while_the_leader_waits_for_a_quorum(bool isOwn)
     {
         var script = new CoreScript(sid: 5, voters: 5);
         for (long sid = 1; sid < 5; sid++)
@@ -277,9 +277,9 @@ public sealed class LeaderScriptTests
         Assert.Equal((false, PeerState.Leading), (first.IsClosed, script.Core.Status.State));
     }
 
-    /// <summary>All others begin to serve in the same moment, also one that has hung since it got the history.</summary>
+    /// <summary>All followers start serving at the same moment, including one that has hung since its synchronization.</summary>
     [Fact]
-    public void A_leader_that_completes_its_own_removal_hands_over_to_whoever_was_heard_of_last()
+    public void Leader_that_commits_its_own_removal_transfers_to_the_most_recently_heard_follower()
     {
         QuorumConfiguration without = new SmallWorld(voters: 4).Configuration.WithVersion(Z(1, 1).Value);
         var script = new CoreScript(sid: 5, voters: 5, last: Z(1, 1), accepted: 1, current: 1, proposed: without);
@@ -298,7 +298,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Commits_come_once_and_in_order_whatever_is_acknowledged_first()
+    public void Commits_are_sent_once_and_in_order_for_any_order_of_acknowledgements()
     {
         (CoreScript script, ScriptLink follower) = Established();
         script.HoldsDisk = true;
@@ -314,7 +314,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void A_leader_that_is_slow_to_its_disk_commits_with_the_others_and_delivers_when_it_has_caught_up()
+    public void Leader_with_a_slow_disk_commits_on_follower_acks_and_delivers_after_its_own_write()
     {
         (CoreScript script, ScriptLink follower) = Established(voters: 3);
         ScriptLink second = script.Comes(isOwn: true, sid: 2, accepted: 1);
@@ -333,7 +333,7 @@ public sealed class LeaderScriptTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Of_all_without_a_vote_that_do_not_read_those_are_given_up_for_whom_most_waits(bool isObserver)
+    public void Leader_drops_the_non_voter_with_the_largest_backlog_when_their_total_exceeds_the_limit(bool isObserver)
     {
         (CoreScript script, ScriptLink follower) = Established(observers: 3, options: static options => options with { MaxObserversBytes = 2000 });
         ScriptLink[] strangers = [Comes(3), Comes(4), Comes(5)];
@@ -344,7 +344,7 @@ public sealed class LeaderScriptTests
                 strangers[1].Says();
             follower.Hears($"Ack {script.Propose()}");
 
-            // Whoever reads has a tick for it.
+            // Learners get one tick to read their backlog.
             if (Waiting() > 2000)
             {
                 Assert.DoesNotContain(strangers, static link => link.IsClosed);
@@ -354,7 +354,7 @@ public sealed class LeaderScriptTests
             Assert.InRange(Waiting(), 0, 2000);
         }
 
-        // A voter is not counted among them, and while others are behind, nobody new is given what he lacks.
+        // Voters are exempt from the limit. A new learner is not synchronized while others have a backlog.
         Assert.Equal((false, false, false), (strangers[0].IsClosed, strangers[1].IsClosed, follower.IsClosed));
         strangers[0].Says();
         strangers[1].Says();
@@ -394,7 +394,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Observers_hear_what_is_committed_and_their_word_counts_nowhere()
+    public void Observer_receives_only_committed_entries_and_its_acknowledgements_do_not_count()
     {
         (CoreScript script, ScriptLink follower) = Established(observers: 1);
         ScriptLink observer = script.Comes(isOwn: false, sid: 3, accepted: 0, isObserver: true);

@@ -9,7 +9,7 @@ public sealed class LogBatchTests
     [InlineData(1 << 20, 1)]
     [InlineData(20 << 20, 1)]
     [InlineData(16, 500_000)]
-    public void After_a_large_batch_its_memory_is_given_back(int length, int entries)
+    public void Clearing_a_large_batch_releases_its_memory(int length, int entries)
     {
         LogBatch batch = new();
         byte[] entry = new byte[length];

@@ -7,35 +7,35 @@ using Coordination.Server.Tests.Consensus.World;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// An Apache server may be elected although it lacks what was committed (ZOOKEEPER-4643, 4646). A member that knows better waits for a
-/// server that has it, or for an operator.
+/// An Apache server can be elected although it lacks committed entries (ZOOKEEPER-4643, 4646). A member that has those entries waits for a
+/// leader that also has them, or for an operator.
 /// </summary>
 public sealed class LossScriptTests
 {
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
     [Fact]
-    public void A_leader_that_cuts_what_is_committed_and_sends_it_again_has_lost_nothing()
+    public void Follower_accepts_a_leader_that_truncates_committed_entries_and_resends_them()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 2);
         script.Turn(core => core.Lost(link.Link));
         script.Vote(from: 2, leader: 2, Z(1, 3), epoch: 1);
         ScriptLink next = script.Reaches();
 
-        // Its tree is behind its commits: those come behind the cut, and what is open behind them.
+        // The leader's tree lags its commits, so it sends the truncation, then the committed entries, then the outstanding ones.
         next.Hears(
             "LeaderInfo 0x100000000 00010000", "Truncate 0x100000001", CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000002",
             CoreScript.Packet("Proposal", Z(1, 3)), "NewLeader 0x100000000", "UpToDate -1");
         Assert.False(next.IsClosed);
         Assert.Equal((Z(1, 3), Z(1, 2)), (script.Core.History.Last, script.Core.History.Committed));
 
-        // What was committed stays where it is, in the log and in the tree.
+        // The committed entries stay in the log and in the tree.
         Assert.Equal(Z(1, 2), Assert.Single(script.DiskOrders, static order => order.Kind == DiskOrderKind.Truncate).Zxid);
         Assert.Equal([Z(1, 1), Z(1, 2)], script.Delivered.Select(static entry => entry.Zxid));
     }
 
     [Fact]
-    public void Who_lacks_what_was_committed_is_not_voted_for_while_somebody_who_has_it_may_come_back()
+    public void Member_skips_a_candidate_that_lacks_committed_entries_and_follows_one_that_has_them()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
         script.Turn(core => core.Lost(link.Link));
@@ -44,15 +44,17 @@ public sealed class LossScriptTests
         script.Advance(1_000);
         Assert.All(script.Network, static order => Assert.Equal((1L, Z(1, 3)), (order.Notification.Leader, order.Notification.Zxid)));
 
-        // The former leader is back, with everything.
+        // The former leader returns with the full history.
         script.Vote(from: 2, leader: 2, Z(1, 3), epoch: 2);
         script.Vote(from: 3, leader: 2, Z(1, 3), epoch: 2);
         Assert.Equal((PeerState.Following, 2L), (script.Core.Election.State, script.Core.Election.Current.Leader));
     }
 
-    /// <summary>It has no vote of its own that others would have to be better than, so that everybody who is behind would seem to be chosen.</summary>
+    /// <summary>
+    /// An observer has no vote to compare with, so every lagging candidate would look like a winner that must be refused.
+    /// </summary>
     [Fact]
-    public void An_observer_refuses_nobody()
+    public void Observer_does_not_refuse_a_lagging_candidate()
     {
         var election = new LeaderElection(new ElectionOptions { MyId = 4 }, new Electorate(Ballots.Majority(3)));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Z(1, 3), CurrentEpoch: 1, Agreed: Z(1, 2)), 0);
@@ -62,7 +64,7 @@ public sealed class LossScriptTests
     }
 
     [Fact]
-    public void A_server_that_lacks_what_was_committed_is_never_voted_for()
+    public void Member_never_votes_for_a_server_that_lacks_committed_entries()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
         script.Turn(core => core.Lost(link.Link));
@@ -73,7 +75,7 @@ public sealed class LossScriptTests
     }
 
     [Fact]
-    public void A_leader_that_takes_back_what_was_committed_is_refused_every_time()
+    public void Leader_that_truncates_committed_entries_is_refused_every_time()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
         script.Turn(core => core.Lost(link.Link));
@@ -93,7 +95,7 @@ public sealed class LossScriptTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_refused_for_what_it_lacks_is_thrown_away()
+    public void Snapshot_that_lacks_committed_entries_is_refused_and_discarded()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
         script.Turn(core => core.Lost(link.Link));
@@ -105,7 +107,7 @@ public sealed class LossScriptTests
         Assert.Equal((TransferKind.DiscardSnapshot, next.Link), (script.Transfers[^1].Kind, script.Transfers[^1].Link));
     }
 
-    /// <summary>The two others have elected server 2, whose history ends at the first entry.</summary>
+    /// <summary>Joins server 2, which the other two servers have elected although its history ends at the first entry.</summary>
     private static ScriptLink JoinEstablished(CoreScript script, int epoch)
     {
         foreach ((long sid, PeerState state) in new[] { (2L, PeerState.Leading), (3L, PeerState.Following) })

@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What a follower says to observers that learn from it, packet by packet, and what it passes on between them and its leader.</summary>
+/// <summary>The packets that an observer master sends to its observers, and those that it relays between them and the leader.</summary>
 public sealed class ObserverMasterScriptTests
 {
     // Session 7, request 1, sync of "/".
@@ -12,7 +12,7 @@ public sealed class ObserverMasterScriptTests
 
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
-    /// <summary>Server 1 of two voters, which follows the other one in an epoch, with some history.</summary>
+    /// <summary>Server 1 of two voters, following server 2 in the epoch after <paramref name="last"/>.</summary>
     private static (CoreScript Script, ScriptLink Leader) Following(Zxid last = default, Func<ZabOptions, ZabOptions>? options = null)
     {
         int epoch = last.Epoch + 1;
@@ -50,7 +50,7 @@ public sealed class ObserverMasterScriptTests
     private static void Commit(ScriptLink leader, Zxid zxid) => leader.Hears(CoreScript.Packet("Proposal", zxid), $"Commit {zxid}");
 
     [Fact]
-    public void An_observer_gets_what_is_committed_and_nothing_else()
+    public void Observer_receives_only_committed_entries()
     {
         (CoreScript script, ScriptLink leader) = Following();
         Commit(leader, Z(1, 1));
@@ -69,14 +69,14 @@ public sealed class ObserverMasterScriptTests
         leader.Hears("Commit 0x100000003");
         Assert.Equal([CoreScript.Packet("Inform", Z(1, 3))], observer.Says());
 
-        // It takes its entries although nobody here is interested, and its leader hears nothing of it.
+        // The follower sends its leader only acknowledgements: nothing about the observer.
         Assert.DoesNotContain(leader.Says(), static packet => !packet.StartsWith("Ack", StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData(0, 0u)]
     [InlineData(1, 5u)]
-    public void An_observer_that_has_Apaches_snapshot_of_an_epoch_without_writes_need_not_wait_for_one(int epoch, uint counter)
+    public void Observer_with_an_Apache_snapshot_of_an_empty_epoch_synchronizes_without_waiting_for_a_write(int epoch, uint counter)
     {
         (CoreScript script, ScriptLink leader) = Following(Z(epoch, counter));
         ScriptLink observer = Comes(script, accepted: epoch + 1);
@@ -88,7 +88,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void An_observer_of_Apaches_leader_is_not_told_that_it_is_ours()
+    public void Observer_master_announces_the_Apache_protocol_version_under_an_Apache_leader()
     {
         CoreScript script = Looking();
         ScriptLink leader = script.Reaches();
@@ -97,7 +97,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void An_observer_that_comes_too_early_waits_for_the_follower_to_serve()
+    public void Early_observer_waits_until_the_follower_serves()
     {
         CoreScript script = Looking();
         ScriptLink leader = script.Reaches();
@@ -112,7 +112,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observers_that_wait_take_no_place_of_those_who_come_to_follow()
+    public void Waiting_observers_do_not_use_the_connection_slots_of_followers()
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: static options => options with { HasObserverMasters = true });
         ScriptLink[] strangers = [.. Enumerable.Range(300, 256).Select(sid => Comes(script, sid))];
@@ -126,7 +126,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Syncs_and_questions_for_sessions_are_answered_to_whom_they_belong_behind_what_was_committed_before()
+    public void Sync_and_revalidation_responses_reach_their_requester_after_earlier_commits()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
@@ -151,13 +151,15 @@ public sealed class ObserverMasterScriptTests
         Assert.Equal(2, script.Told.Count);
     }
 
-    /// <summary>By that it knows what comes from where a client was before. One of Apache's would not look there for anything.</summary>
-    /// <param name="version">How the leader calls itself.</param>
-    /// <param name="told">What it is told for zxids.</param>
+    /// <summary>
+    /// The zxid lets the leader recognize late requests from a client's previous server. An Apache leader does not read the field.
+    /// </summary>
+    /// <param name="version">The protocol version that the leader announces.</param>
+    /// <param name="told">The zxid expected in the forwarded requests.</param>
     [Theory]
     [InlineData("00010001", "0x100000005")]
     [InlineData("00010000", "-1")]
-    public void A_leader_of_ours_is_told_up_to_where_a_clients_server_knew_the_log(string version, string told)
+    public void Forwarded_requests_carry_their_zxid_only_to_a_Coordination_leader(string version, string told)
     {
         CoreScript script = Looking();
         ScriptLink leader = script.Reaches();
@@ -170,16 +172,16 @@ public sealed class ObserverMasterScriptTests
         Assert.Equal([$"Request {told} {Write}", $"Request {told} {Write}"], leader.Says());
     }
 
-    /// <summary>A leader of ours asks a quorum before it says that a session has ended; that one lives is said at once.</summary>
+    /// <summary>A Coordination leader confirms a live session immediately, but asks a quorum before it reports an expired one.</summary>
     [Fact]
-    public void Answers_about_sessions_find_who_asked_in_whatever_order_they_come()
+    public void Revalidation_responses_reach_their_requester_in_any_order()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
         observer.Hears("Revalidate -1 0000000000000007000003E8");
         script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
 
-        // A client that goes from the observer to this server: for one session the answers have an order.
+        // A client moves from the observer to this server. Responses for the same session keep their order.
         observer.Hears("Revalidate -1 0000000000000009000003E8");
         script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(9, 1000)));
         script.Told.Clear();
@@ -194,7 +196,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Requests_and_questions_of_Apaches_observer_wait_behind_its_sync()
+    public void Requests_and_revalidations_from_an_Apache_observer_wait_for_its_pending_sync()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script, isOwn: false);
@@ -207,7 +209,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void A_request_that_cannot_be_read_costs_its_observer_the_link_and_not_the_leader_its_follower()
+    public void Malformed_request_closes_only_the_observers_link()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script, isOwn: false);
@@ -219,7 +221,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void What_the_observer_has_from_elsewhere_is_waited_for_and_what_never_was_agreed_on_is_cut()
+    public void Observer_master_waits_for_an_observer_that_is_ahead_and_truncates_one_that_diverged()
     {
         (CoreScript script, ScriptLink leader) = Following(Z(1, 3));
         Commit(leader, Z(2, 1));
@@ -238,7 +240,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observers_are_as_many_as_are_allowed_and_nothing_but_observers()
+    public void Observer_master_rejects_excess_observers_voters_and_higher_epochs()
     {
         (CoreScript script, _) = Following(options: static options => options with { MaxObservers = 2 });
         ScriptLink first = Served(script, sid: 3);
@@ -251,7 +253,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Of_all_observers_together_that_do_not_read_those_are_given_up_for_whom_most_waits()
+    public void Observer_master_drops_the_observer_with_the_largest_backlog_when_their_total_exceeds_the_limit()
     {
         (CoreScript script, ScriptLink leader) = Following(options: static options => options with { MaxObserversBytes = 2000 });
         ScriptLink[] observers = [Served(script, sid: 3), Served(script, sid: 4), Served(script, sid: 5)];
@@ -265,7 +267,7 @@ public sealed class ObserverMasterScriptTests
             Commit(leader, Z(1, i));
             if (Waiting() > 2000)
             {
-                // Whoever reads has a tick for it.
+                // Observers get one tick to read their backlog.
                 Assert.DoesNotContain(observers, static observer => observer.IsClosed);
                 script.Advance(1000);
                 leader.Hears("Ping 0x100000000");
@@ -279,7 +281,7 @@ public sealed class ObserverMasterScriptTests
 
         Assert.Equal((false, false, 0), (observers[0].IsClosed, observers[1].IsClosed, observers[2].Link.Output.Length));
 
-        // While others are behind, nobody new is given what he lacks.
+        // A new observer is not synchronized while others have a backlog.
         observers[0].Says();
         observers[1].Says();
         observers[1].Link.Unsent = 1001;
@@ -294,7 +296,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void A_silent_observer_is_given_up_and_one_that_answers_stays()
+    public void Silent_observer_is_disconnected_and_a_responsive_one_stays()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink silent = Served(script, sid: 3);
@@ -313,7 +315,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Without_a_leader_there_are_no_observers_and_an_orderly_change_is_told_to_them()
+    public void Observers_are_disconnected_when_the_leader_changes_and_notified_of_a_graceful_transfer()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
@@ -329,7 +331,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void An_observer_goes_from_one_follower_to_the_next_and_at_last_to_the_leader()
+    public void Observer_tries_each_follower_before_the_leader()
     {
         QuorumConfiguration configuration = new SmallWorld(4, 1).Configuration;
         var choice = new MasterChoice(own: 5);
@@ -344,7 +346,7 @@ public sealed class ObserverMasterScriptTests
         Assert.Null(tried[3]);
         Assert.NotNull(tried[4]);
 
-        // The leader is for those who find nobody else, and not for everybody's fourth time.
+        // The leader is the fallback only after consecutive failures, not on every fourth attempt.
         choice.Succeed();
         for (int i = 0; i < 8; i++)
         {
@@ -353,7 +355,7 @@ public sealed class ObserverMasterScriptTests
             choice.Succeed();
         }
 
-        // A master that is lost after it has served is no failure, and who is known to be gone is not tried.
+        // Losing a master after it has served is not a failure. Unreachable servers are skipped.
         long? served = choice.Next(configuration, leader: 2, All);
         choice.MoveOn();
         Assert.NotEqual(served, choice.Next(configuration, leader: 2, All));

@@ -5,7 +5,7 @@ using FsCheck.Fluent;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>Which voters together are enough.</summary>
+/// <summary>Which sets of voters form a quorum.</summary>
 public sealed class QuorumTests
 {
     private static readonly Gen<(long[] Ids, int[] Group, long[] Weights)> Ensembles =
@@ -31,7 +31,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Nobody_is_a_quorum_of_nobody() => Assert.False(Quorum.MajorityOf([]).IsHeldBy(default));
+    public void Empty_configuration_has_no_quorum() => Assert.False(Quorum.MajorityOf([]).IsHeldBy(default));
 
     /// <summary>The model counts as Apache's QuorumHierarchical does, with maps and integer division.</summary>
     [Fact]
@@ -46,7 +46,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Any_two_quorums_share_a_voter_and_more_voters_never_hurt()
+    public void Any_two_quorums_intersect_and_all_voters_together_are_a_quorum()
     {
         Verify(Ensembles.Where(sample => sample.Ids.Length < 8), sample =>
         {
@@ -58,7 +58,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void The_highest_zxid_held_is_the_highest_that_enough_have_reached()
+    public void HighestHeld_returns_the_highest_zxid_that_a_quorum_has_reached()
     {
         var samples = from ensemble in Ensembles from reached in Gen.Choose(0, 5).ArrayOf(ensemble.Ids.Length) select (ensemble, reached);
         Verify(samples, sample =>
@@ -71,7 +71,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Observers_and_strangers_never_count()
+    public void Observers_and_unknown_servers_never_count()
     {
         Quorum quorum = Quorum.Of(QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2:observer"));
         Assert.Equal([1, 2, 3], quorum.Voters.ToArray());
@@ -82,7 +82,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void A_group_that_weighs_nothing_is_not_asked()
+    public void Group_with_zero_weight_is_ignored()
     {
         Quorum quorum = Quorum.Of(QuorumConfiguration.Parse(
             "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\ngroup.1=1\ngroup.2=2\ngroup.3=3\nweight.2=0\nweight.3=0"));
@@ -92,7 +92,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void More_voters_than_there_are_bits_are_refused()
+    public void Configuration_with_more_than_MaxVoters_is_refused()
     {
         Assert.True(Quorum.MajorityOf(Enumerable.Range(1, Quorum.MaxVoters).Select(id => (long)id)).IsVoter(Quorum.MaxVoters));
         string text = string.Join('\n', Enumerable.Range(1, Quorum.MaxVoters + 1).Select(id => $"server.{id}=a:{id}:{id + 1000}"));
@@ -100,7 +100,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Every_one_of_the_most_voters_counts()
+    public void Every_voter_counts_in_a_configuration_with_MaxVoters()
     {
         Quorum quorum = Quorum.MajorityOf(Enumerable.Range(1, Quorum.MaxVoters).Select(id => (long)id));
         VoterSet set = default;
@@ -116,12 +116,12 @@ public sealed class QuorumTests
         Assert.True(quorum.CanDecide);
     }
 
-    /// <summary>As with Apache's servers: whoever has a weight counts in what a group weighs, but no more than the participants vote.</summary>
+    /// <summary>As in Apache, every weighted member adds to its group's total weight, but only participants vote.</summary>
     [Theory]
     [InlineData(0, 2)]
     [InlineData(2, 3)]
     [InlineData(3, 4)]
-    public void Those_in_a_group_who_do_not_vote_make_it_harder_to_hold(int weight, int needed)
+    public void Weighted_observer_raises_the_votes_that_its_group_needs(int weight, int needed)
     {
         Quorum quorum = Quorum.Of(QuorumConfiguration.Parse(
             $"server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2:observer\ngroup.1=1:2:3:4\nweight.4={weight}"));
@@ -137,7 +137,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void While_the_configuration_changes_both_must_agree()
+    public void Tally_needs_both_quorums_during_a_reconfiguration()
     {
         var tally = new QuorumTally(Quorum.MajorityOf([1, 2, 3]), Quorum.MajorityOf([3, 4, 5]));
         Assert.True(tally.Add(1));
@@ -152,7 +152,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Counting_allocates_nothing()
+    public void Quorum_checks_allocate_nothing()
     {
         Quorum quorum = Quorum.MajorityOf([1, 2, 3, 4, 5]);
         Zxid[] reached = [new(1), new(2), new(3), new(4), new(5)];

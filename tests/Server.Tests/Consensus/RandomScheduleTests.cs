@@ -4,7 +4,10 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The small world under random schedules: messages, disks, crashes and cuts in every order, with everything checked at each step.</summary>
+/// <summary>
+/// Runs <see cref="SmallWorld"/> under random schedules of messages, disk writes, crashes and partitions, and checks the invariants at each
+/// step.
+/// </summary>
 public sealed class RandomScheduleTests(ITestOutputHelper output)
 {
     private static int Seeds => ProofScale.Of("ZAB_SEEDS", 30, 300, 300);
@@ -25,7 +28,7 @@ public sealed class RandomScheduleTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Whatever_happens_in_whatever_order_nothing_committed_is_lost_and_nobody_disagrees()
+    public void Random_schedules_lose_no_commit_and_keep_all_servers_consistent()
     {
         SortedDictionary<string, int> probes = new(StringComparer.Ordinal);
         long committed = 0;
@@ -53,7 +56,7 @@ public sealed class RandomScheduleTests(ITestOutputHelper output)
 
         output.WriteLine($"{committed} commits, {epochs} epochs; {string.Join(", ", probes)}");
 
-        // What no schedule ever reaches is not tested.
+        // Guards against schedules that never exercise one of these packet types.
         Assert.All(
             (string[])["Diff", "Truncate", "Snapshot", "Inform", "NewLeader", "UpToDate"],
             probe => Assert.True(probes.GetValueOrDefault(probe) > 0, probe));

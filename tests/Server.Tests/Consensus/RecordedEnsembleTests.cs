@@ -7,13 +7,13 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What stands inside the packets of an Apache ensemble; the recordings are those of the tests of Protocol.</summary>
+/// <summary>Parses the payloads of packets recorded from an Apache ensemble. The protocol tests use the same recordings.</summary>
 public sealed class RecordedEnsembleTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Consensus", "Golden");
 
     [Fact]
-    public void Every_transaction_on_a_link_is_an_entry_of_the_log()
+    public void Every_recorded_transaction_round_trips_as_a_log_entry()
     {
         var types = new HashSet<OpCode>();
         foreach ((string what, byte[] bytes) in Recordings().Where(item => item.What is "Proposal" or "Inform" or "InformAndActivate"))
@@ -37,7 +37,7 @@ public sealed class RecordedEnsembleTests
     }
 
     [Fact]
-    public void A_change_of_the_configuration_carries_its_text_under_its_own_zxid()
+    public void Recorded_reconfiguration_carries_a_configuration_versioned_with_its_zxid()
     {
         int changes = 0;
         foreach ((_, byte[] bytes) in Recordings().Where(item => item.What == "Proposal"))
@@ -57,7 +57,7 @@ public sealed class RecordedEnsembleTests
     }
 
     [Fact]
-    public void A_snapshot_on_a_link_is_the_body_of_a_snapshot_file()
+    public void Recorded_snapshot_stream_loads_like_the_body_of_a_snapshot_file()
     {
         byte[][] streams = [.. Recordings().Where(item => item.What == "SnapshotStream").Select(item => item.Bytes)];
         Assert.NotEmpty(streams);

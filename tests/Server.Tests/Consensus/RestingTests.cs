@@ -4,7 +4,9 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What brings a member back that rests because its disk is nearly full, and what does not. It is server 1, and 2 leads.</summary>
+/// <summary>
+/// What reactivates a member that is suspended because its disk is nearly full. The member is server 1, and server 2 leads.
+/// </summary>
 public sealed class RestingTests
 {
     private readonly CoreScript _script = new(sid: 1, voters: 3, options: static options => options with { ReconfigEnabled = true });
@@ -22,7 +24,7 @@ public sealed class RestingTests
     }
 
     [Fact]
-    public void Who_has_lost_the_leader_is_told_of_it_and_only_if_that_does_not_help_is_there_an_election()
+    public void Suspended_member_tells_a_looking_voter_the_leader_and_votes_only_if_it_keeps_looking()
     {
         Looks(3, round: 2);
         Looks(3, round: 2);
@@ -30,7 +32,7 @@ public sealed class RestingTests
         Assert.All(_script.Network, static order => Assert.Equal((3L, PeerState.Following, 2L), (order.Sid, order.Notification.State, order.Notification.Leader)));
         Assert.NotEmpty(_script.Network);
 
-        // The next time it loses its link is another election.
+        // A later loss of its link counts as a separate election.
         _script.Now += 60_000;
         Looks(3, round: 3);
         Assert.True(_script.Core.Status.IsResting);
@@ -40,14 +42,14 @@ public sealed class RestingTests
     }
 
     [Fact]
-    public void A_leader_that_looks_itself_or_is_lost_is_none()
+    public void Suspended_member_wakes_when_its_leader_is_looking()
     {
         Looks(2, round: 2);
         Assert.False(_script.Core.Status.IsResting);
     }
 
     [Fact]
-    public void A_leader_that_cannot_be_reached_is_none()
+    public void Suspended_member_wakes_when_its_leader_is_unreachable()
     {
         _script.Turn(static core => core.SetReachable(3, false));
         Assert.True(_script.Core.Status.IsResting);
@@ -56,7 +58,7 @@ public sealed class RestingTests
     }
 
     [Fact]
-    public void A_voter_of_a_newer_configuration_is_heard_though_this_one_does_not_know_it()
+    public void Suspended_member_wakes_for_an_unknown_voter_with_a_newer_configuration()
     {
         Looks(4, round: 2);
         Assert.True(_script.Core.Status.IsResting);

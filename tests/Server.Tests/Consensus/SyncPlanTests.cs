@@ -3,10 +3,10 @@ using Coordination.Server.Consensus.Leading;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The table of where a learner stands against what the leader has.</summary>
+/// <summary>How the leader chooses a synchronization method from the learner's last zxid.</summary>
 public sealed class SyncPlanTests
 {
-    // The leader's history: 1.1-1.9, 2.1-2.6, 4.1-4.8; in memory from behind 2.4, committed up to 4.6.
+    // The leader's history: 1.1-1.9, 2.1-2.6, 4.1-4.8. Entries after 2.4 are in memory, and entries up to 4.6 are committed.
     private static readonly HistoryBounds Bounds = new(Base: Z("2.4"), Target: Z("4.6"), Last: Z("4.8"));
 
     private static readonly string[] Entries =
@@ -17,33 +17,34 @@ public sealed class SyncPlanTests
     ];
 
     [Theory]
-    [InlineData("4.6", true, "Diff 4.6")] // all of it is there
+    [InlineData("4.6", true, "Diff 4.6")] // up to date
     [InlineData("4.6", false, "Diff 4.6")]
-    [InlineData("2.4", true, "Diff 2.4")] // the edge of memory
+    [InlineData("2.4", true, "Diff 2.4")] // the oldest zxid that memory can serve
     [InlineData("2.5", false, "Diff 2.5")]
     [InlineData("4.1", true, "Diff 4.1")]
-    [InlineData("0.0", true, "Snapshot")] // nothing, or a server that wants to begin anew
+    [InlineData("0.0", true, "Snapshot")] // empty, or requesting a snapshot
     [InlineData("0.0", false, "Snapshot")]
-    [InlineData("-1.4294967295", true, "Snapshot")] // nothing, and perhaps something once
+    [InlineData("-1.4294967295", true, "Snapshot")] // empty, and may have lost its data
     [InlineData("-1.4294967295", false, "Snapshot")]
     [InlineData("2.3", true, "AskFiles")]
     [InlineData("1.9", false, "AskFiles")]
     [InlineData("1.12", false, "AskFiles")]
-    [InlineData("2.9", true, "Truncate 2.6")] // a tail of an epoch that was cut short
-    [InlineData("2.9", false, "Snapshot")] // Apache keeps newer snapshots when it cuts
-    [InlineData("3.2", true, "Snapshot")] // an epoch that left nothing: where it began is unknown
+    [InlineData("2.9", true, "Truncate 2.6")] // the uncommitted tail of an epoch
+    [InlineData("2.9", false, "Snapshot")] // Apache keeps newer snapshots when it truncates
+    [InlineData("3.2", true, "Snapshot")] // an epoch that left no entries, so its start is unknown
     [InlineData("3.2", false, "Snapshot")]
     [InlineData("4.0", false, "Diff 2.6")] // Apache's name for the state at the start of an epoch
     [InlineData("3.0", false, "Diff 2.6")]
-    [InlineData("4.7", true, "Truncate 4.6")] // ahead of what is committed: proposed anew
-    [InlineData("4.7", false, "AwaitCommit")] // Apache could not bear its COMMIT, and needs not be cut
+    [InlineData("4.7", true, "Truncate 4.6")] // ahead of the commit point, so proposed again
+    [InlineData("4.7", false, "AwaitCommit")] // Apache cannot handle this COMMIT, and needs no truncation
     [InlineData("4.8", false, "AwaitCommit")]
     [InlineData("4.9", true, "Truncate 4.6")] // never part of this history
     [InlineData("4.9", false, "Snapshot!")]
     [InlineData("5.0", false, "Snapshot!")]
     [InlineData("5.1", true, "Snapshot")]
     [InlineData("5.1", false, "Snapshot!")]
-    public void Memory_decides(string learner, bool isOwn, string expected) => Assert.Equal(expected, Plan(learner, isOwn, asked: false));
+    public void Sync_plan_is_chosen_from_the_history_in_memory(string learner, bool isOwn, string expected) =>
+        Assert.Equal(expected, Plan(learner, isOwn, asked: false));
 
     [Theory]
     [InlineData("1.9", true, "Diff 1.9")]
@@ -52,21 +53,22 @@ public sealed class SyncPlanTests
     [InlineData("1.12", false, "Snapshot")]
     [InlineData("2.0", false, "Diff 1.9")]
     [InlineData("2.3", false, "Diff 2.3")]
-    [InlineData("1.2", false, "Snapshot")] // the files do not reach back to it
+    [InlineData("1.2", false, "Snapshot")] // older than the log files
     [InlineData("1.1", true, "Snapshot")]
-    public void Files_decide_where_memory_ends(string learner, bool isOwn, string expected) => Assert.Equal(expected, Plan(learner, isOwn, asked: true));
+    public void Sync_plan_is_chosen_from_the_log_files_if_memory_does_not_reach_back(string learner, bool isOwn, string expected) =>
+        Assert.Equal(expected, Plan(learner, isOwn, asked: true));
 
     [Fact]
-    public void An_empty_learner_of_an_empty_leader_gets_an_empty_difference()
+    public void Empty_learner_of_an_empty_leader_gets_an_empty_diff()
     {
         var empty = new HistoryBounds(Zxid.Zero, Zxid.Zero, Zxid.Zero);
         Assert.Equal(new SyncPlan(SyncMethod.Diff, Zxid.Zero), SyncPlan.Make(Zxid.Zero, isOwn: false, empty, Zxid.Zero));
     }
 
     [Fact]
-    public void A_cut_never_crosses_an_epoch_and_never_empties_a_log()
+    public void Learner_gets_a_snapshot_if_truncation_would_remove_a_whole_epoch()
     {
-        // All that the leader has of epoch 1 is a snapshot of its beginning.
+        // The leader's only state for epoch 1 is a snapshot of its start.
         var bounds = new HistoryBounds(Z("1.0"), Z("1.0"), Z("1.0"));
         Assert.Equal(SyncMethod.Snapshot, SyncPlan.Make(Z("1.3"), isOwn: true, bounds, Z("1.0")).Method);
     }

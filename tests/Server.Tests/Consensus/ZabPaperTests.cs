@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.World;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// The steps of Zab as numbered in the paper (Junqueira, Reed, Serafini, DSN 2011), one test for each: L is what a leader does, F what a
-/// follower does; the first number is the phase (discovery, synchronisation, broadcast).
+/// One test for each step of Zab as numbered in the paper (Junqueira, Reed, Serafini, DSN 2011). L is a leader step and F a follower step.
+/// The first number is the phase: discovery, synchronization or broadcast.
 /// </summary>
 public sealed class ZabPaperTests
 {
@@ -35,7 +35,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_1_1_having_heard_a_quorum_a_leader_proposes_an_epoch_above_all_it_was_told()
+    public void L_1_1_leader_proposes_an_epoch_above_all_that_a_quorum_reported()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
         ScriptLink first = leader.Comes(isOwn: true, 1, accepted: 7);
@@ -45,7 +45,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void F_1_2_a_follower_takes_only_an_epoch_above_its_promise_and_answers_with_its_history()
+    public void F_1_2_follower_accepts_a_higher_epoch_and_replies_with_its_history()
     {
         (CoreScript script, ScriptLink link) = Follower(Z(3, 9), accepted: 3, current: 3);
         link.Says();
@@ -55,7 +55,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_1_2_without_promises_of_a_quorum_or_with_one_that_is_ahead_no_history_is_offered()
+    public void L_1_2_leader_offers_its_history_only_after_promises_from_a_quorum_that_is_not_ahead()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
         ScriptLink[] links = [leader.Comes(isOwn: true, 1, accepted: 3), leader.Comes(isOwn: true, 2, accepted: 3), leader.Comes(isOwn: true, 3, accepted: 3)];
@@ -68,7 +68,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_2_1_the_new_epochs_leader_offers_its_history_to_those_that_promised()
+    public void L_2_1_leader_offers_its_history_to_followers_that_promised()
     {
         CoreScript leader = Leader(voters: 3, Z(3, 1), epoch: 3);
         ScriptLink link = leader.Comes(isOwn: true, 1, accepted: 3);
@@ -78,7 +78,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void F_2_1_a_follower_accepts_the_history_durably_before_it_says_so_and_none_of_another_epoch()
+    public void F_2_1_follower_acknowledges_NEWLEADER_only_for_the_promised_epoch()
     {
         (CoreScript script, ScriptLink link) = Follower(Z(3, 9), accepted: 3, current: 3);
         link.Hears($"LeaderInfo {Z(5, 0)} 00010000", $"Diff {Z(3, 9)}", $"NewLeader {Z(5, 0)}");
@@ -92,7 +92,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_2_2_with_a_quorum_of_those_the_history_is_committed()
+    public void L_2_2_leader_commits_its_history_when_a_quorum_acknowledges_NEWLEADER()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
         ScriptLink[] links = [leader.Comes(isOwn: true, 1, accepted: 3), leader.Comes(isOwn: true, 2, accepted: 3)];
@@ -106,7 +106,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void F_2_2_with_the_leaders_word_a_follower_delivers_the_history_in_order()
+    public void F_2_2_follower_delivers_the_history_in_order_after_UPTODATE()
     {
         (CoreScript script, ScriptLink link) = Follower(Z(3, 1), accepted: 3, current: 3);
         link.Hears($"LeaderInfo {Z(5, 0)} 00010000", $"Diff {Z(4, 1)}");
@@ -118,7 +118,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_3_1_proposals_bear_the_epoch_and_have_no_gap_and_there_are_none_before_the_history_is_committed()
+    public void L_3_1_leader_proposes_consecutive_zxids_in_its_epoch_only_after_its_history_is_committed()
     {
         CoreScript leader = Leader(voters: 3, Z(3, 1), epoch: 3);
         ScriptLink link = leader.Comes(isOwn: true, 1, accepted: 3);
@@ -134,7 +134,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_3_2_what_a_quorum_has_acknowledged_is_committed()
+    public void L_3_2_leader_commits_a_proposal_that_a_quorum_has_acknowledged()
     {
         CoreScript leader = Leader(voters: 5);
         ScriptLink[] links = [leader.Comes(isOwn: true, 1, accepted: 0), leader.Comes(isOwn: true, 2, accepted: 0)];
@@ -151,7 +151,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_3_3_whoever_comes_later_gets_the_epoch_and_what_is_committed_and_all_that_follows()
+    public void L_3_3_late_follower_receives_the_epoch_the_history_and_later_proposals()
     {
         CoreScript leader = Leader(voters: 3);
         ScriptLink first = leader.Comes(isOwn: true, 1, accepted: 0);
@@ -165,7 +165,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_3_4_when_it_has_the_history_it_is_told_to_serve_and_counts()
+    public void L_3_4_late_follower_serves_and_counts_toward_the_quorum_once_synchronized()
     {
         CoreScript leader = Leader(voters: 3);
         ScriptLink first = leader.Comes(isOwn: true, 1, accepted: 0);
@@ -192,7 +192,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void F_3_3_a_commit_is_delivered_when_all_before_it_is()
+    public void F_3_3_follower_delivers_a_commit_only_after_all_earlier_ones()
     {
         (CoreScript script, ScriptLink link) = Follower();
         link.Hears($"LeaderInfo {Z(1, 0)} 00010000", "Diff 0x0", $"NewLeader {Z(1, 0)}", "UpToDate -1");

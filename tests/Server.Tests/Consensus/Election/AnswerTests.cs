@@ -4,14 +4,14 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>What a server says to others that ask, in each of its states.</summary>
+/// <summary>How a server replies to election notifications in each of its states.</summary>
 public sealed class AnswerTests
 {
     [Theory]
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void A_voter_that_looks_is_told_of_the_leader_with_the_round_of_its_election(PeerState state)
+    public void Looking_voter_is_told_the_leader_and_the_round_that_elected_it(PeerState state)
     {
         LeaderElection election = Settled(state);
         election.Receive(3, Says(PeerState.Looking, Vote(3, round: 40)), 0);
@@ -25,7 +25,7 @@ public sealed class AnswerTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Who_has_no_vote_is_told_with_the_round_of_the_clock(PeerState state)
+    public void Non_voter_is_told_the_leader_and_the_current_round(PeerState state)
     {
         LeaderElection election = Settled(state);
         election.Receive(9, Says(PeerState.Looking, Vote(long.MinValue)), 0);
@@ -35,7 +35,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void Who_has_no_vote_is_told_at_once_also_by_one_that_looks_itself()
+    public void Looking_server_replies_to_a_non_voter_with_its_current_vote()
     {
         LeaderElection election = Begun(1);
         election.Receive(2, Says(PeerState.Looking, Vote(2)), 0);
@@ -49,7 +49,7 @@ public sealed class AnswerTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Who_does_not_look_needs_no_answer(PeerState sender)
+    public void Notification_from_a_server_that_is_not_looking_gets_no_reply(PeerState sender)
     {
         foreach (LeaderElection election in new[] { Settled(PeerState.Leading), Begun(1) })
         {
@@ -60,7 +60,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void A_stale_vote_of_somebody_who_follows_meanwhile_changes_nothing()
+    public void Leader_ignores_a_vote_from_an_earlier_round()
     {
         LeaderElection election = Settled(PeerState.Leading);
         election.Receive(3, Says(PeerState.Looking, Vote(3, epoch: 9, round: 2)), 0);
@@ -69,7 +69,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void Establishing_refreshes_the_epoch_alone_and_only_of_a_found_leader()
+    public void Establish_updates_only_the_epoch_and_only_after_a_leader_is_elected()
     {
         LeaderElection election = Begun(1);
         election.Establish(9);
@@ -81,7 +81,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void An_appointed_leader_needs_no_election()
+    public void Appointing_a_leader_ends_the_election()
     {
         LeaderElection election = Begun(1);
         election.Appoint(PeerState.Leading, new Vote(1, Zxid.Zero, -1, -1), new Electorate(Majority(5, version: 3)));
@@ -91,7 +91,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void Members_that_join_while_it_follows_are_voters_from_then_on()
+    public void Follower_treats_a_member_added_by_reconfiguration_as_a_voter()
     {
         LeaderElection election = Settled(PeerState.Following);
         election.Reconfigure(new Electorate(Ballots.Configuration([1, 2, 9], version: 5)));
@@ -99,7 +99,7 @@ public sealed class AnswerTests
         Assert.Equal(7, Assert.Single(election.Outbox).Notification.Round);
     }
 
-    /// <summary>Server 1 of 3, which found 2 in round 7 with its clock at 8, in epoch 4.</summary>
+    /// <summary>Server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.</summary>
     private static LeaderElection Settled(PeerState state)
     {
         LeaderElection election = Begun(1);

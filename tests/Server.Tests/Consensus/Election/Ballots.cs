@@ -3,7 +3,7 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>Configurations and notifications in a few words.</summary>
+/// <summary>Factories for configurations, votes, notifications and elections.</summary>
 internal static class Ballots
 {
     public static QuorumConfiguration Majority(int voters, int observers = 0, long version = 0) => Configuration(
@@ -21,7 +21,7 @@ internal static class Ballots
     public static LeaderElection NewElection(long me, QuorumConfiguration? configuration = null, bool adopts = false) =>
         new(new ElectionOptions { MyId = me, AdoptsConfigurations = adopts }, new Electorate(configuration ?? Majority(3)));
 
-    /// <summary>An election that began at time 0, with its first sending taken out.</summary>
+    /// <summary>An election that began at time 0, with its initial notifications cleared.</summary>
     public static LeaderElection Begun(long me, QuorumConfiguration? configuration = null, int epoch = 1, uint counter = 0, bool adopts = false)
     {
         LeaderElection election = NewElection(me, configuration, adopts);
@@ -30,7 +30,7 @@ internal static class Ballots
         return election;
     }
 
-    /// <summary>Takes out what is to be sent, as (to whom, for whom).</summary>
+    /// <summary>Empties the outbox and returns the recipient and the proposed leader of each notification.</summary>
     public static (long To, long Leader)[] TakeSent(this LeaderElection election)
     {
         (long, long)[] sent = [.. election.Outbox.Select(message => (message.To, message.Notification.Leader))];

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>One server of an <see cref="ElectionWorld"/>: an election, what lies on its disk, and the role that it plays.</summary>
+/// <summary>One server of an <see cref="ElectionWorld"/>: its election, its durable state and its role.</summary>
 internal sealed class ElectingPeer(long id, Electorate electorate)
 {
     public long Id => id;
@@ -12,7 +12,7 @@ internal sealed class ElectingPeer(long id, Electorate electorate)
 
     public LeaderElection Election { get; set; } = new(new ElectionOptions { MyId = id }, electorate);
 
-    /// <summary>Whom it follows, itself included.</summary>
+    /// <summary>The ID of this server's leader, which may be its own.</summary>
     public long? Leader { get; set; }
 
     public bool IsEstablished { get; private set; }

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>What holds in every election, over random schedules.</summary>
+/// <summary>Election invariants, checked over random schedules.</summary>
 public sealed class ElectionPropertyTests
 {
     private static readonly int Seeds = ProofScale.Of(40, 400, 5000);
@@ -12,7 +12,7 @@ public sealed class ElectionPropertyTests
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(7)]
-    public void Undisturbed_the_best_wins_within_the_time_of_one_wait(int voters)
+    public void Best_candidate_wins_within_400_ms_without_faults(int voters)
     {
         for (int seed = 0; seed < Seeds; seed++)
         {
@@ -37,7 +37,7 @@ public sealed class ElectionPropertyTests
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(7)]
-    public void Without_restarts_no_round_has_two_leaders_that_a_quorum_agreed_on(int voters)
+    public void No_round_elects_two_leaders_unless_a_server_restarts(int voters)
     {
         for (int seed = 0; seed < Seeds; seed++)
         {
@@ -47,12 +47,14 @@ public sealed class ElectionPropertyTests
         }
     }
 
-    /// <summary>That no epoch has two leaders, and that whoever leads is the best of a quorum, the world checks at every step.</summary>
+    /// <summary>
+    /// The simulation also checks at every step that no epoch has two leaders and that each leader is the best candidate of a quorum.
+    /// </summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(7)]
-    public void When_a_majority_is_connected_again_it_follows_one_leader(int voters)
+    public void Majority_follows_one_leader_after_the_network_heals(int voters)
     {
         int elections = 0;
         int changes = 0;
@@ -77,7 +79,7 @@ public sealed class ElectionPropertyTests
             changes += world.Leaders.Count;
         }
 
-        // Otherwise nothing was disturbed, and nothing proved.
+        // Guards against a run in which the faults caused too few elections to test anything.
         Assert.True(elections > 10 * Seeds && changes > 2 * Seeds, $"{elections} elections, {changes} leaders");
     }
 
@@ -94,7 +96,7 @@ public sealed class ElectionPropertyTests
         }
     }
 
-    /// <summary>Some seconds in which one fault after another happens and most of them pass again.</summary>
+    /// <summary>Runs an ensemble through 25 random steps that inject or heal faults.</summary>
     private static ElectionWorld Disturbed(int voters, int seed, bool mayCrash)
     {
         var random = new Random(seed);

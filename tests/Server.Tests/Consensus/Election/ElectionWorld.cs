@@ -5,9 +5,9 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Tests.Consensus.Election;
 
 /// <summary>
-/// Several servers that elect, over a network which delays, loses, repeats and breaks connections, in virtual time and by one seed. What
-/// comes behind an election is here in its barest form: a leader that a quorum follows takes the next epoch, which its followers promise
-/// and keep over restarts, and then it writes. A role whose counterpart does not show up is given up.
+/// Simulates elections deterministically in virtual time, over a network that delays, drops and duplicates messages and breaks connections.
+/// The phases after an election are simplified: a leader with a quorum of followers starts the next epoch, which the followers persist, and
+/// writes one entry. A leader without followers, or a follower without a leader, times out.
 /// </summary>
 internal sealed class ElectionWorld
 {
@@ -33,20 +33,20 @@ internal sealed class ElectionWorld
 
     public long Now { get; private set; }
 
-    /// <summary>Of 1000 messages so many are lost, or arrive twice.</summary>
+    /// <summary>How many of 1,000 messages are lost.</summary>
     public int LostPerMille { get; set; }
 
     public int RepeatedPerMille { get; set; }
 
     public int MaxLatency { get; set; } = 20;
 
-    /// <summary>Who was established in which epoch.</summary>
+    /// <summary>The established leader of each epoch.</summary>
     public SortedList<int, long> Leaders { get; } = [];
 
-    /// <summary>Whose election ended with which leader, by round.</summary>
+    /// <summary>The servers that elected each leader, by round and leader.</summary>
     public Dictionary<long, Dictionary<long, SortedSet<long>>> Outcomes { get; } = [];
 
-    /// <summary>With what each server entered each round.</summary>
+    /// <summary>The initial votes of each server in each round.</summary>
     public Dictionary<(long Peer, long Round), List<Vote>> Entries { get; } = [];
 
     public int Elections { get; private set; }
@@ -73,10 +73,10 @@ internal sealed class ElectionWorld
             Break(id, other);
     }
 
-    /// <summary>Cuts one direction; nobody notices but by silence.</summary>
+    /// <summary>Silently drops all messages in one direction.</summary>
     public void Cut(long from, long to) => _cut.Add((from, to));
 
-    /// <summary>Breaks the connection of two, and cuts them off from each other; both notice.</summary>
+    /// <summary>Partitions two servers from each other. Both see the connection break.</summary>
     public void Separate(long one, long other)
     {
         Cut(one, other);
@@ -94,7 +94,7 @@ internal sealed class ElectionWorld
         }
     }
 
-    /// <summary>Runs until a time, or until there is nothing left to happen or to wait for.</summary>
+    /// <summary>Runs until the given time, or until the optional condition holds.</summary>
     public void RunUntil(long time, Func<bool>? isEnough = null)
     {
         while (isEnough?.Invoke() != true)
@@ -114,7 +114,7 @@ internal sealed class ElectionWorld
         Now = isEnough?.Invoke() == true ? Now : Math.Max(Now, time);
     }
 
-    /// <summary>Whether a quorum of the servers given, all of them, follows one established leader.</summary>
+    /// <summary>Whether all the given servers are up and established under the same leader.</summary>
     public bool IsSettled(IEnumerable<long> members)
     {
         long? leader = Peers[members.First()].Leader;
@@ -176,7 +176,7 @@ internal sealed class ElectionWorld
         int copies = _random.Next(1000) < LostPerMille ? 0 : _random.Next(1000) < RepeatedPerMille ? 2 : 1;
         for (int i = 0; i < copies; i++)
         {
-            // Between two servers the order is kept, as in a connection; a repeated one may come much later, over the next.
+            // Messages between two servers stay in order, as on a TCP connection. A duplicate may arrive much later, as after a reconnect.
             long arrival = i > 0 ? Now + _random.Next(2000) : Math.Max(Now + 1 + _random.Next(MaxLatency), _lastArrival.GetValueOrDefault((from, to)));
             if (i == 0)
                 _lastArrival[(from, to)] = arrival;
@@ -204,7 +204,7 @@ internal sealed class ElectionWorld
         }
     }
 
-    /// <summary>A new connection begins with what was last said over the one before.</summary>
+    /// <summary>Connects two servers. Each resends its last notification.</summary>
     private void Connect(long one, long other)
     {
         if (!Peers[one].IsUp || !Peers[other].IsUp)
@@ -248,7 +248,9 @@ internal sealed class ElectionWorld
 
     private bool Hears(long one, long other) => !_cut.Contains((one, other)) && !_cut.Contains((other, one));
 
-    /// <summary>A leader needs a quorum of followers that it can talk to, a follower its leader; each has some patience.</summary>
+    /// <summary>
+    /// Establishes a leader that reaches a quorum, and restarts the election on a server that has lost its quorum or its leader.
+    /// </summary>
     private void CheckRole(ElectingPeer peer)
     {
         if (peer.Leader != peer.Id)

@@ -4,11 +4,11 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How a server that looks for a leader joins one that others have found.</summary>
+/// <summary>How a looking server joins a leader that other servers have already elected.</summary>
 public sealed class EstablishedTests
 {
     [Fact]
-    public void It_joins_what_a_quorum_and_the_leader_say_whatever_their_rounds_and_zxids()
+    public void Server_joins_a_leader_confirmed_by_a_quorum_regardless_of_rounds_and_zxids()
     {
         LeaderElection election = Begun(1);
         election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, counter: 7, round: 9)), 0);
@@ -18,7 +18,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void The_own_vote_is_none_for_an_established_leader()
+    public void Own_vote_does_not_count_toward_the_quorum_of_an_established_leader()
     {
         LeaderElection election = Begun(1);
         election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
@@ -27,7 +27,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Without_the_leaders_own_word_nobody_is_joined()
+    public void Server_joins_a_leader_only_after_that_leader_reports_leading()
     {
         LeaderElection election = Begun(1, Majority(5));
         foreach (long follower in new long[] { 2, 3, 4 })
@@ -41,7 +41,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void A_leader_that_looks_again_is_not_joined()
+    public void Server_does_not_join_a_leader_that_is_looking_again()
     {
         LeaderElection election = Begun(1);
         election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
@@ -55,20 +55,20 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void A_quorum_must_agree_on_the_epoch()
+    public void Server_joins_a_leader_only_if_a_quorum_agrees_on_the_epoch()
     {
         LeaderElection election = Begun(1);
         election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 5, round: 9)), 0);
         election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
         Assert.Null(election.Outcome);
 
-        // Unless one of them speaks the oldest format, which knew no epoch.
+        // The oldest notification format has no epoch, so it matches any.
         election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, round: 9), version: 0), 0);
         Assert.Equal(2, election.Outcome!.Vote.Leader);
     }
 
     [Fact]
-    public void Within_its_own_round_looking_votes_count_with_established_ones()
+    public void Looking_and_established_votes_count_together_in_the_current_round()
     {
         LeaderElection election = Begun(1);
         election.Receive(3, Says(PeerState.Looking, Vote(3)), 0);
@@ -77,7 +77,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Within_its_own_round_the_leader_suffices_although_its_epoch_is_just_changing()
+    public void Server_joins_the_leader_of_its_own_round_while_the_epoch_changes()
     {
         LeaderElection election = Begun(1, Majority(5));
         election.Receive(3, Says(PeerState.Following, Vote(5, epoch: 1)), 0);
@@ -87,13 +87,13 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void A_server_whose_election_ended_later_at_others_leads_in_the_same_round_only()
+    public void Server_leads_on_the_votes_of_followers_only_if_they_are_from_its_round()
     {
         LeaderElection election = Begun(2);
         election.Receive(1, Says(PeerState.Following, Vote(2)), 0);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
 
-        // After a restart its followers may still believe in it; they are wrong.
+        // After a restart, its former followers may still report it as their leader.
         election = Begun(2, Majority(3));
         election.Receive(1, Says(PeerState.Following, Vote(2, round: 7)), 0);
         election.Receive(3, Says(PeerState.Following, Vote(2, round: 7)), 0);
@@ -101,7 +101,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Strangers_vouch_for_nobody()
+    public void Observers_and_unknown_servers_cannot_confirm_a_leader()
     {
         LeaderElection election = Begun(1, Majority(3, observers: 2));
         election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4)), 0);
@@ -112,7 +112,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Joining_never_lowers_the_round()
+    public void Joining_a_leader_never_lowers_the_round()
     {
         LeaderElection election = Begun(1);
         election.Receive(3, Says(PeerState.Looking, Vote(3, round: 12)), 0);
@@ -123,7 +123,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void An_observer_asks_for_nobody_and_observes_whom_the_voters_found()
+    public void Observer_proposes_no_candidate_and_observes_the_elected_leader()
     {
         LeaderElection election = NewElection(4, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Zxid.Create(1, 9), 1), 0);
@@ -138,7 +138,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void An_observer_asks_again_soon_however_long_there_was_no_leader()
+    public void Observer_without_a_leader_resends_at_least_every_five_seconds()
     {
         LeaderElection election = NewElection(4, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Zxid.Create(1, 9), 1), 0);
@@ -154,7 +154,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void An_observer_is_there_when_the_voters_agree_before_its_eyes()
+    public void Observer_accepts_a_leader_that_looking_voters_agree_on()
     {
         LeaderElection election = NewElection(4, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Zxid.Zero, 0), 0);
@@ -165,7 +165,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Who_is_no_member_yet_names_nobody_tells_its_history_and_follows()
+    public void Non_member_reports_its_history_without_a_candidate_and_follows_the_leader()
     {
         LeaderElection election = Begun(9, counter: 5);
         Assert.Equal(Vote(long.MinValue, counter: 5), election.Current);
@@ -175,7 +175,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void A_newer_configuration_ends_the_election_to_begin_again_with_it()
+    public void Newer_configuration_ends_the_election_and_is_used_in_the_next_one()
     {
         QuorumConfiguration newer = Ballots.Configuration([1, 2, 4], version: 0x100000005);
         LeaderElection election = Begun(4, Ballots.Configuration([1, 2, 4]), adopts: true);
@@ -195,7 +195,7 @@ public sealed class EstablishedTests
     [InlineData(256, 0, 0x1_0000_0005)]
     [InlineData(3, 3, 0x1_0000_0005)]
     [InlineData(3, 0, long.MaxValue)]
-    public void A_newer_one_of_which_no_ensemble_can_be_made_is_not_adopted(int voters, int weightless, long version)
+    public void Invalid_newer_configuration_is_not_adopted(int voters, int weightless, long version)
     {
         string members = Majority(voters, version: version).ToString();
         string weights = weightless == 0 ? "" : "\ngroup.1=1:2:3\nweight.1=0\nweight.2=0\nweight.3=0";
@@ -213,7 +213,7 @@ public sealed class EstablishedTests
     [InlineData(true, 2, false, "version=2")]
     [InlineData(true, 2, true, "")]
     [InlineData(false, 2, true, "version=2")]
-    public void Nothing_but_a_newer_one_is_adopted_and_only_while_looking(bool adopts, long version, bool looks, string text)
+    public void Only_a_newer_configuration_is_adopted_and_only_while_looking(bool adopts, long version, bool looks, string text)
     {
         LeaderElection election = Begun(1, Majority(3, version: 1), adopts: adopts);
         if (!looks)

@@ -5,8 +5,8 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Tests.Consensus.Election;
 
 /// <summary>
-/// Three servers in a world so small that all of it can be seen: between any two there is one message at most, a newer one replaces it, and
-/// whoever is waiting may find that its time is up at any moment.
+/// A three-server election model that is small enough to explore exhaustively. At most one message is in flight in each direction, a newer
+/// message replaces it, and any pending timeout may fire at any moment.
 /// </summary>
 internal sealed class ExploredElection
 {
@@ -26,8 +26,8 @@ internal sealed class ExploredElection
     private int _restarts;
     private long _now;
 
-    /// <param name="initial">What each server has.</param>
-    /// <param name="agreed">What is committed; whoever has it knows that until it starts anew.</param>
+    /// <param name="initial">The initial vote of each server.</param>
+    /// <param name="agreed">The last committed zxid. A server that has it knows that it is committed until that server restarts.</param>
     public ExploredElection(Vote[] initial, Zxid agreed)
     {
         _initial = initial;
@@ -39,7 +39,7 @@ internal sealed class ExploredElection
         }
     }
 
-    /// <summary>Everything that the future depends on.</summary>
+    /// <summary>All the state that can affect later steps.</summary>
     public string Fingerprint()
     {
         StringBuilder text = new();
@@ -52,7 +52,7 @@ internal sealed class ExploredElection
         return text.Append(_departures).Append(_restarts).ToString();
     }
 
-    /// <summary>What may happen next.</summary>
+    /// <summary>The actions that are possible in the current state.</summary>
     public IEnumerable<int> Actions()
     {
         for (int action = 0; action < Deliveries; action++)
@@ -86,7 +86,10 @@ internal sealed class ExploredElection
         Collect();
     }
 
-    /// <summary>Lets everything be delivered and every wait end, again and again, while roles without a counterpart are given up.</summary>
+    /// <summary>
+    /// Whether all servers agree on a leader after repeatedly delivering every message, firing every timeout and restarting the elections
+    /// of servers whose leader has no quorum.
+    /// </summary>
     public bool SettlesInTheEnd()
     {
         for (int pass = 0; pass < 12; pass++)
@@ -127,7 +130,7 @@ internal sealed class ExploredElection
         Begin(peer);
     }
 
-    /// <summary>The new process knows nothing of the old one's rounds; what that has sent is still under way.</summary>
+    /// <summary>Restarts a server. It forgets its round, but the messages that it sent stay in flight.</summary>
     private void Restart(int peer)
     {
         _restarts++;

@@ -4,13 +4,13 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>What a server that looks for a leader does with votes of others that look too.</summary>
+/// <summary>How a looking server handles the votes of other looking servers.</summary>
 public sealed class LookingTests
 {
     private static readonly Zxid Untrusted = Coordination.Server.Consensus.Election.Vote.Untrusted;
 
     [Fact]
-    public void It_begins_with_a_vote_for_itself_to_every_other_voter()
+    public void Election_begins_with_a_self_vote_sent_to_every_other_voter()
     {
         LeaderElection election = NewElection(2, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: false, Zxid.Create(4, 7), 5), 1000);
@@ -23,7 +23,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Every_entry_raises_the_round()
+    public void Each_new_election_increments_the_round()
     {
         LeaderElection election = Begun(2);
         Begin();
@@ -34,7 +34,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Who_does_not_know_of_its_vote_is_met_in_its_round()
+    public void Notification_without_a_candidate_still_advances_the_round()
     {
         LeaderElection election = Begun(2, counter: 5);
         election.Receive(3, Says(PeerState.Looking, Vote(Coordination.Server.Consensus.Election.Vote.Nobody, counter: 1, round: 4)), 0);
@@ -43,7 +43,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Votes_are_sent_again_ever_more_rarely()
+    public void Votes_are_resent_with_exponential_backoff()
     {
         LeaderElection election = Begun(1);
         List<long> gaps = [];
@@ -63,13 +63,13 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void A_later_round_is_entered_with_the_better_of_its_vote_and_the_own_first_one()
+    public void Server_enters_a_later_round_with_the_better_of_the_received_and_its_initial_vote()
     {
         LeaderElection election = Begun(2, counter: 5);
         election.Receive(3, Says(PeerState.Looking, Vote(3, counter: 9)), 0);
         Assert.Equal(3, election.Current.Leader);
 
-        // The worse vote of a later round: what was learnt in the earlier one does not count any more.
+        // A later round discards the vote adopted in the earlier round, even if the new vote is worse.
         election.Receive(1, Says(PeerState.Looking, Vote(1, counter: 4, round: 6)), 0);
         Assert.Equal(6, election.Round);
         Assert.Equal(Vote(2, counter: 5, round: 6), election.Current);
@@ -100,7 +100,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void An_earlier_round_is_ignored_and_told_of_the_later()
+    public void Vote_from_an_earlier_round_is_ignored_and_answered_with_the_current_vote()
     {
         LeaderElection election = Begun(1);
         election.Receive(2, Says(PeerState.Looking, Vote(2, round: 4)), 0);
@@ -113,7 +113,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void A_better_vote_of_the_round_is_taken_over_and_told_to_all()
+    public void Better_vote_in_the_same_round_is_adopted_and_broadcast()
     {
         LeaderElection election = Begun(1);
         election.Receive(2, Says(PeerState.Looking, Vote(2)), 0);
@@ -122,7 +122,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void A_worse_vote_of_the_round_is_answered_with_the_better_one()
+    public void Worse_vote_in_the_same_round_is_answered_with_the_better_one()
     {
         LeaderElection election = Begun(3);
         election.Receive(2, Says(PeerState.Looking, Vote(2)), 0);
@@ -134,7 +134,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void A_carried_vote_waits_for_a_better_one()
+    public void Better_vote_during_the_final_wait_replaces_the_vote_that_had_a_quorum()
     {
         LeaderElection election = Begun(2);
         election.Receive(1, Says(PeerState.Looking, Vote(2)), 50);
@@ -150,7 +150,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Silence_ends_the_final_wait()
+    public void Election_ends_when_the_final_wait_expires_without_a_better_vote()
     {
         LeaderElection election = Begun(2);
         election.Receive(1, Says(PeerState.Looking, Vote(2)), 50);
@@ -172,7 +172,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Who_cannot_be_reached_is_not_waited_for()
+    public void Election_does_not_wait_for_an_unreachable_server()
     {
         LeaderElection election = Begun(2);
         election.SetReachable(3, false, 0);
@@ -199,7 +199,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Who_can_be_reached_again_is_told_the_vote_at_once()
+    public void Server_that_becomes_reachable_is_sent_the_current_vote_immediately()
     {
         LeaderElection election = Begun(2);
         election.SetReachable(3, false, 0);
@@ -227,7 +227,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Who_has_lost_its_disk_does_not_lead_because_others_still_believe_it_and_asks_often()
+    public void Server_with_a_lost_disk_ignores_its_former_followers_and_resends_often()
     {
         LeaderElection election = NewElection(2);
         election.Begin(new Candidacy(election.Electorate, IsObserver: false, Untrusted, 0), 0);
@@ -235,7 +235,7 @@ public sealed class LookingTests
         election.Receive(3, Says(PeerState.Following, Vote(2)), 0);
         Assert.Null(election.Outcome);
 
-        // Nobody tells it of a leader who is found when it has asked.
+        // No server announces a leader that is elected later, so this one must keep asking.
         for (long now = 0; now < 600_000; now = election.NextTickAt)
         {
             election.Tick(now);
@@ -247,7 +247,7 @@ public sealed class LookingTests
     [InlineData(4, 3)]
     [InlineData(3, 4)]
     [InlineData(3, long.MinValue)]
-    public void Votes_of_and_for_strangers_do_not_count(long sender, long leader)
+    public void Votes_from_and_for_non_voters_do_not_count(long sender, long leader)
     {
         LeaderElection election = Begun(2, Majority(3, observers: 1));
         election.Receive(sender, Says(PeerState.Looking, Vote(leader, epoch: 9)), 0);
@@ -263,7 +263,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void What_claims_to_come_from_this_server_or_says_an_unknown_state_is_ignored()
+    public void Notification_with_the_own_id_or_an_invalid_state_is_ignored()
     {
         LeaderElection election = Begun(2);
         election.Receive(2, Says(PeerState.Looking, Vote(3, epoch: 9)), 0);

@@ -4,7 +4,7 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>Which vote is better, and which are the same.</summary>
+/// <summary>How votes are ordered and matched.</summary>
 public sealed class VoteTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class VoteTests
     [InlineData(0, 0x1_0000_0006, 9, 1, 0x1_0000_0005, 3, false)]
     [InlineData(1, 0, long.MinValue, 1, 0, 1, false)]
     [InlineData(long.MinValue, long.MinValue, long.MinValue, 0, -1, 1, false)]
-    public void The_epoch_counts_before_the_zxid_and_that_before_the_number(
+    public void Votes_are_ordered_by_epoch_then_zxid_then_server_id(
         long epoch, long zxid, long leader, long otherEpoch, long otherZxid, long otherLeader, bool isBetter)
     {
         var vote = new Vote(leader, new Zxid(zxid), epoch, 1);
@@ -30,7 +30,7 @@ public sealed class VoteTests
     [InlineData(PeerState.Looking, PeerState.Looking)]
     [InlineData(PeerState.Looking, PeerState.Following)]
     [InlineData(PeerState.Leading, PeerState.Looking)]
-    public void Beside_one_that_looks_everything_must_match(PeerState one, PeerState other)
+    public void Votes_must_match_in_every_field_if_either_server_is_looking(PeerState one, PeerState other)
     {
         Vote vote = Ballots.Vote(3, epoch: 2, counter: 5, round: 4);
         Assert.True(Supports(vote, vote));
@@ -43,7 +43,7 @@ public sealed class VoteTests
     }
 
     [Fact]
-    public void Between_established_servers_leader_and_epoch_must_match()
+    public void Votes_of_established_servers_must_match_in_leader_and_epoch()
     {
         Vote vote = Ballots.Vote(3, epoch: 2, counter: 5, round: 4);
         Assert.True(Supports(vote with { Zxid = Zxid.Zero, Round = 9 }));
@@ -58,7 +58,7 @@ public sealed class VoteTests
     [InlineData(2, 0, true)]
     [InlineData(0, 0, false)]
     [InlineData(1, 2, false)]
-    public void Where_one_of_two_established_servers_speaks_the_oldest_format_the_leader_suffices(int version, int otherVersion, bool supports)
+    public void Established_votes_match_by_leader_alone_if_one_uses_the_oldest_format(int version, int otherVersion, bool supports)
     {
         var vote = new CastVote(Ballots.Vote(3, epoch: 2), PeerState.Following, version);
         Assert.Equal(supports, vote.Supports(new CastVote(Ballots.Vote(3, epoch: 1), PeerState.Leading, otherVersion)));
@@ -66,7 +66,7 @@ public sealed class VoteTests
     }
 
     [Fact]
-    public void A_server_without_weight_is_never_followed_but_its_vote_is_counted()
+    public void Server_with_zero_weight_is_a_voter_but_cannot_lead()
     {
         QuorumConfiguration configuration = Ballots.Configuration([1, 2, 3], more: "group.1=1:2:3\nweight.3=0\n");
         LeaderElection election = Ballots.Begun(2, configuration);
@@ -80,7 +80,7 @@ public sealed class VoteTests
     }
 
     [Fact]
-    public void While_a_change_of_the_configuration_is_agreed_a_quorum_of_both_is_needed()
+    public void Election_needs_both_quorums_during_a_reconfiguration()
     {
         var voters = new Electorate(Ballots.Configuration([1, 2, 3], version: 1), Ballots.Configuration([3, 4, 5], version: 2));
         Assert.Equal([1, 2, 3, 4, 5], voters.Voters);

@@ -5,8 +5,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Tests.Consensus.World;
 
 /// <summary>
-/// One core whose counterparts are lines of text: <c>AckEpoch 0x10000001d FFFFFFFF</c> is a packet with its data in hexadecimal. The disk
-/// does what it is told within the turn, unless a test holds it back.
+/// Drives one consensus core with packets written as text, such as <c>AckEpoch 0x10000001d FFFFFFFF</c> (type, zxid, hexadecimal data).
+/// Disk commands complete in the same iteration unless <see cref="HoldsDisk"/> is set.
 /// </summary>
 internal sealed class CoreScript : IPeerEvents
 {
@@ -31,7 +31,7 @@ internal sealed class CoreScript : IPeerEvents
     /// <summary>Whether the disk waits for <see cref="Release"/>.</summary>
     public bool HoldsDisk { get; set; }
 
-    /// <summary>What was told to the replica, in words.</summary>
+    /// <summary>The events reported to the replica, as text.</summary>
     public List<string> Told { get; } = [];
 
     public List<TransferOrder> Transfers { get; } = [];
@@ -44,15 +44,15 @@ internal sealed class CoreScript : IPeerEvents
 
     public List<NetworkOrder> Network { get; } = [];
 
-    /// <summary>Servers that were sent something, in this order in each turn.</summary>
+    /// <summary>The IDs of the servers that packets were sent to, in sending order.</summary>
     public List<long> SentTo { get; } = [];
 
-    /// <summary>The members that entries propose.</summary>
+    /// <summary>The configuration that each reconfiguration entry proposes.</summary>
     public Dictionary<Zxid, string> Configurations { get; } = [];
 
     public bool IsConnecting => Network.Exists(static order => order.Kind != NetworkOrderKind.Notify);
 
-    /// <summary>The entry with this zxid, as data.</summary>
+    /// <summary>The entry with this zxid, in hexadecimal.</summary>
     public static string Data(Zxid zxid) => Convert.ToHexString(new Entry(zxid, 0).ToBytes());
 
     public static string Packet(string type, Zxid zxid) => $"{type} {zxid} {Data(zxid)}";
@@ -75,7 +75,7 @@ internal sealed class CoreScript : IPeerEvents
             Release();
     }
 
-    /// <summary>The disk does everything it was told so far.</summary>
+    /// <summary>Completes all pending disk commands and log writes.</summary>
     public void Release()
     {
         while (_held.Count > 0 || Core.History.Persisted != Core.History.Last)
@@ -104,11 +104,11 @@ internal sealed class CoreScript : IPeerEvents
         }
     }
 
-    /// <summary>Another voter's vote arrives, as of round 1.</summary>
+    /// <summary>Delivers another voter's vote for the current round.</summary>
     public void Vote(long from, long leader, Zxid zxid = default, int epoch = 0) => Turn(core => core.Receive(
         from, new ElectionNotification(PeerState.Looking, leader, zxid, core.Election.Round, epoch, ElectionNotification.CurrentVersion, "version=0")));
 
-    /// <summary>Somebody connects to this server.</summary>
+    /// <summary>Connects a Coordination or Apache learner to this server.</summary>
     public ScriptLink Comes(bool isOwn, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
         Comes(isOwn ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
 
@@ -122,7 +122,7 @@ internal sealed class CoreScript : IPeerEvents
         return link;
     }
 
-    /// <summary>The connection to the leader stands.</summary>
+    /// <summary>Completes this server's connection to its leader.</summary>
     public ScriptLink Reaches()
     {
         ScriptLink link = new(this, new PeerLink(++_links, isIncoming: false));
@@ -205,21 +205,21 @@ internal sealed class CoreScript : IPeerEvents
     }
 }
 
-/// <summary>A link of a <see cref="CoreScript"/> and who is at its other end.</summary>
+/// <summary>The remote end of a <see cref="CoreScript"/> link.</summary>
 internal sealed class ScriptLink(CoreScript script, PeerLink link)
 {
     public PeerLink Link { get; } = link;
 
     public bool IsClosed => Link.Close != LinkCloseReason.None;
 
-    /// <summary>Packets arrive, one a line, each in a turn of its own.</summary>
+    /// <summary>Delivers each packet to the core in its own iteration.</summary>
     public void Hears(params string[] packets)
     {
         foreach (string packet in packets)
             HearsAtOnce(packet);
     }
 
-    /// <summary>Packets arrive, one a line, all in one turn.</summary>
+    /// <summary>Delivers all packets to the core in one iteration.</summary>
     public void HearsAtOnce(params string[] packets) => script.Turn(core =>
     {
         foreach (string packet in packets)
@@ -240,7 +240,7 @@ internal sealed class ScriptLink(CoreScript script, PeerLink link)
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>Everything that was said on the link since the last call.</summary>
+    /// <summary>The packets that the core has sent on this link since the last call.</summary>
     public string[] Says() => [.. Wire.Split(Link.Output).Select(static packet => Describe(Wire.Parse(packet)))];
 
     private static string Describe(in QuorumPacketView packet)

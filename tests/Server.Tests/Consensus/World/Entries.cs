@@ -3,10 +3,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>An entry of a history in the small world: a zxid and a number that nobody else has.</summary>
+/// <summary>A simulated log entry: a zxid and a unique number.</summary>
 internal readonly record struct Entry(Zxid Zxid, long Number)
 {
-    /// <summary>The number of entries that change nothing.</summary>
+    /// <summary>The <see cref="Number"/> of a no-op entry.</summary>
     public const long Empty = -1;
 
     public byte[] ToBytes()

@@ -2,30 +2,31 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>Goes through the states of a world, breadth first: each is reached again from the beginning, because a world cannot be copied.</summary>
-/// <param name="begin">Makes the world as it begins, always the same.</param>
-/// <param name="detours">How often something else may happen than what comes first.</param>
+/// <summary>
+/// Explores the states of a simulation breadth first. A simulation cannot be copied, so each state is replayed from the start.
+/// </summary>
+/// <param name="begin">Creates the initial state, which must be the same every time.</param>
+/// <param name="detours">How many times a path may take an ordinary choice other than the first.</param>
 internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 {
-    // The detours that were left when a state was seen: with more of them it is worth another look.
+    // The detours that remained when each state was reached. A state is expanded again if it is reached with more.
     private readonly Dictionary<ulong, int> _seen = [];
     private readonly List<(int Parent, int Choice, int Detours)> _steps = [(-1, -1, detours)];
     private readonly SortedSet<string> _probes = new(StringComparer.Ordinal);
     private int _committed;
 
-    /// <summary>States seen.</summary>
     public int States => _seen.Count;
 
-    /// <summary>The most steps from the beginning.</summary>
+    /// <summary>The length of the longest explored path.</summary>
     public int Depth { get; private set; }
 
-    /// <summary>Whether there are no others.</summary>
+    /// <summary>Whether every reachable state was explored.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>What was sent.</summary>
+    /// <summary>The packet types that were sent.</summary>
     public IReadOnlyCollection<string> Probes => _probes;
 
-    /// <summary>Goes on until there are so many states, or no more.</summary>
+    /// <summary>Explores until <paramref name="limit"/> states are known or none remain.</summary>
     public void Run(int limit)
     {
         for (int first = 0; first < _steps.Count; Depth++)

@@ -3,15 +3,15 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>How much may happen in an explored world, all in all.</summary>
-/// <param name="Proposals">Entries that are proposed.</param>
-/// <param name="Crashes">Losses of power.</param>
-/// <param name="Elections">Times that some servers come to believe in a leader.</param>
+/// <summary>Limits on the events in one explored path.</summary>
+/// <param name="Proposals">The maximum number of proposed entries.</param>
+/// <param name="Crashes">The maximum number of power losses.</param>
+/// <param name="Elections">The maximum number of elections after the first.</param>
 internal readonly record struct ExplorationLimits(int Proposals, int Crashes, int Elections);
 
 /// <summary>
-/// Three servers from an election to the next: discovery, synchronisation, broadcast, losses of power and starts. Who is elected is anybody's
-/// choice, since safety does not depend on it; time stands still, since it does not depend on that either.
+/// Models three servers through discovery, synchronization, broadcast, power losses and restarts. Safety depends on neither the election
+/// result nor timing, so any server can be elected and the clock does not advance.
 /// </summary>
 internal sealed class ExploredCore
 {
@@ -35,12 +35,12 @@ internal sealed class ExploredCore
     public SmallWorld World { get; }
 
     /// <summary>
-    /// How many of the <see cref="Choices"/> are the ordinary course of things: each takes the first of them, or makes a detour. The others are
-    /// what may happen at any time.
+    /// How many of the <see cref="Choices"/> are ordinary deliveries and disk operations. Taking any of these but the first costs a detour.
+    /// The remaining choices are free at any time.
     /// </summary>
     public int Ordinary { get; private set; }
 
-    /// <summary>Everything that may happen next, in an order that depends on the state only.</summary>
+    /// <summary>The possible next steps, in an order that depends only on the state.</summary>
     public List<Action> Choices()
     {
         List<Action> choices = World.Choices();
@@ -61,7 +61,7 @@ internal sealed class ExploredCore
         return choices;
     }
 
-    /// <summary>It happens.</summary>
+    /// <summary>Takes one step and checks the invariants.</summary>
     public void Do(Action choice)
     {
         choice();
@@ -70,7 +70,7 @@ internal sealed class ExploredCore
         World.Notifications.Clear();
         foreach (Wire wire in World.Wires)
         {
-            // Nobody will ever take it.
+            // The receiver has closed the connection and will never read these packets.
             if (wire.LearnerKnows)
                 wire.Down.InFlight.Clear();
             if (wire.LeaderKnows)
@@ -78,7 +78,7 @@ internal sealed class ExploredCore
         }
     }
 
-    /// <summary>Some servers believe in a leader.</summary>
+    /// <summary>Makes the servers of a group accept a leader.</summary>
     public void Elect(long leader, ReadOnlySpan<long> group)
     {
         _elections++;
@@ -116,7 +116,7 @@ internal sealed class ExploredCore
     {
         foreach (long[] group in Groups)
         {
-            // A quorum has to look for one. Whoever led before may not know.
+            // An election needs a quorum of looking servers. The previous leader may not know about it.
             if (!Array.TrueForAll(group, sid => World[sid].Core is { Status.State: PeerState.Looking }))
                 continue;
             foreach (long leader in group)
@@ -124,7 +124,7 @@ internal sealed class ExploredCore
         }
     }
 
-    /// <summary>Who looks for a leader finds one that is there.</summary>
+    /// <summary>Adds the steps in which a looking server joins an existing leader.</summary>
     private void AddFollowers(List<Action> choices)
     {
         foreach (WorldPeer leader in World.Peers)

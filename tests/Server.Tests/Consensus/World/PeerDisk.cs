@@ -4,39 +4,39 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Tests.Consensus.World;
 
 /// <summary>
-/// What survives a crash, and the queue of what is on its way there. Everything is done in the order of the orders; a crash loses the queue,
-/// except that some entries at its beginning may have made it.
+/// A simulated disk: the durable state and a queue of pending operations, which complete in order. A crash loses the queue, but some
+/// entries at its head may have been written.
 /// </summary>
 internal sealed class PeerDisk
 {
     private readonly Queue<Work> _queue = new();
 
-    /// <summary>The whole history, also of what only the snapshot holds.</summary>
+    /// <summary>The whole history, including entries that only the snapshot contains.</summary>
     public List<Entry> Log { get; private set; } = [];
 
-    /// <summary>How many entries of the history are in the snapshot only: the files cannot be cut, or read, before them.</summary>
+    /// <summary>How many entries exist only in the snapshot. The log cannot be read or truncated before this index.</summary>
     public int Fence { get; private set; }
 
     public int AcceptedEpoch { get; private set; }
 
     public int CurrentEpoch { get; private set; }
 
-    /// <summary>The configuration in force; null while it is still the first one.</summary>
+    /// <summary>The active configuration, or null while it is the initial one.</summary>
     public QuorumConfiguration? Committed { get; private set; }
 
-    /// <summary>One that was proposed.</summary>
+    /// <summary>The proposed configuration, if any.</summary>
     public QuorumConfiguration? Proposed { get; private set; }
 
     public Zxid Last => Log.Count > 0 ? Log[^1].Zxid : Zxid.Zero;
 
     public bool HasWork => _queue.Count > 0;
 
-    /// <summary>How many pieces of work are on their way.</summary>
+    /// <summary>The number of pending operations.</summary>
     public int Waiting => _queue.Count;
 
     public bool Contains(Zxid zxid) => IndexOf(zxid) >= 0;
 
-    /// <summary>The place of an entry in the history, or -1.</summary>
+    /// <summary>The index of an entry in the history, or -1.</summary>
     public int IndexOf(Zxid zxid)
     {
         int low = 0;
@@ -56,8 +56,8 @@ internal sealed class PeerDisk
         return -1;
     }
 
-    /// <summary>Takes what a turn wants done.</summary>
-    /// <param name="outbox">The turn's effects.</param>
+    /// <summary>Queues the log entries and disk commands of one iteration.</summary>
+    /// <param name="outbox">The output of the iteration.</param>
     /// <param name="snapshot">The snapshot that was received, for <see cref="DiskOrderKind.InstallSnapshot"/>.</param>
     public void Submit(ZabOutbox outbox, List<Entry>? snapshot)
     {
@@ -80,9 +80,9 @@ internal sealed class PeerDisk
         SubmitEntries(outbox.Log, ref taken, outbox.Log.Entries.Count);
     }
 
-    /// <summary>Completes the oldest work.</summary>
+    /// <summary>Completes the oldest pending operation.</summary>
     /// <param name="treeCount">How many entries are in the tree.</param>
-    /// <param name="tell">Takes the answer as an input; with the history if that has to take the place of the tree.</param>
+    /// <param name="tell">Receives the completion input for the core, and the history if it must replace the tree.</param>
     public void Complete(int treeCount, Action<Action<ZabPeer>, List<Entry>?> tell)
     {
         Work work = _queue.Dequeue();
@@ -132,7 +132,7 @@ internal sealed class PeerDisk
         }
     }
 
-    /// <summary>The power goes: the queue is lost, but for some entries that stood at its beginning.</summary>
+    /// <summary>Simulates a power loss. Only a random prefix of the queued entries survives.</summary>
     public void Crash(Random chance)
     {
         while (_queue.TryDequeue(out Work work) && work.Entries is { } entries)
@@ -146,7 +146,7 @@ internal sealed class PeerDisk
         _queue.Clear();
     }
 
-    /// <summary>The power goes between two pieces of work: of what was on its way this much is done, though nobody was told.</summary>
+    /// <summary>Simulates a power loss after <paramref name="done"/> more operations have completed without being reported.</summary>
     public void Crash(int done)
     {
         for (; done > 0; done--)

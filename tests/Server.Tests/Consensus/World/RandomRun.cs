@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>One run of the small world, everything in it drawn from a seed: first with faults, then without, and then there must be progress.</summary>
+/// <summary>One seeded run of <see cref="SmallWorld"/>: injects faults, heals them, and then requires progress.</summary>
 internal sealed class RandomRun
 {
     private readonly Random _chance;
@@ -34,7 +34,7 @@ internal sealed class RandomRun
             ProtocolVersion = (apache >> (int)options.Sid & 1) == 1 ? LearnerInfo.ApacheVersion : LearnerInfo.OwnVersion,
         });
 
-        // Which faults there are, and how often, differs from run to run.
+        // Each run has its own kinds and rates of faults.
         _steps = 1500;
         _crashRate = _chance.Next(3) == 0 ? 0 : _chance.Next(30);
         _cutRate = _chance.Next(3) == 0 ? 0 : _chance.Next(20);
@@ -96,7 +96,7 @@ internal sealed class RandomRun
             World.Advance(1 + _chance.Next(300));
     }
 
-    /// <summary>Safety does not depend on who is elected: anybody may come to believe that anybody leads.</summary>
+    /// <summary>Makes random servers accept an arbitrary leader, because safety must not depend on the election result.</summary>
     private void Appoint(long leader)
     {
         bool isVoter = World.Configuration.IsParticipant(leader);

@@ -4,8 +4,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Tests.Consensus.World;
 
 /// <summary>
-/// A few servers in memory, deterministic: connections that deliver in order until they break, disks that do one thing after the other, one
-/// clock, one source of chance. A step is one thing that happens to one server; whoever drives the world chooses which.
+/// A deterministic in-memory ensemble with ordered connections, sequential disks, one clock and one random source. Each step is one event
+/// on one server, and the caller chooses which.
 /// </summary>
 internal sealed class SmallWorld
 {
@@ -31,7 +31,7 @@ internal sealed class SmallWorld
 
     public Random Chance { get; }
 
-    /// <summary>Whether servers keep what they did as text.</summary>
+    /// <summary>Whether servers record a text trace.</summary>
     public bool IsTraced { get; init; } = true;
 
     public Func<ZabOptions, ZabOptions> Options { get; }
@@ -40,17 +40,17 @@ internal sealed class SmallWorld
 
     public WorldCheck Check { get; }
 
-    /// <summary>Monotonic milliseconds, the same for everybody.</summary>
+    /// <summary>Monotonic milliseconds, shared by all servers.</summary>
     public long Now { get; set; } = 1000;
 
     public IReadOnlyCollection<WorldPeer> Peers => _peers.Values;
 
     public List<Wire> Wires { get; } = [];
 
-    /// <summary>Notifications in flight: the newest from each to each.</summary>
+    /// <summary>The notifications in flight. Only the newest is kept for each sender and receiver.</summary>
     public SortedDictionary<(long From, long To), ElectionNotification> Notifications { get; } = [];
 
-    /// <summary>Pairs that cannot talk, in either direction.</summary>
+    /// <summary>The pairs of servers that are partitioned from each other.</summary>
     public HashSet<(long, long)> Cuts { get; } = [];
 
     public WorldPeer? Leader => _peers.Values.Where(static peer => peer.IsLeader).MaxBy(static peer => peer.Core!.Status.Epoch);
@@ -76,7 +76,7 @@ internal sealed class SmallWorld
 
     public void HealAll() => Cuts.Clear();
 
-    /// <summary>A connection breaks: what is in flight may still arrive, and then both ends learn of it.</summary>
+    /// <summary>Breaks a connection. Packets in flight may still arrive before each end sees the break.</summary>
     public static void Break(Wire wire)
     {
         wire.IsCut = true;
@@ -94,7 +94,7 @@ internal sealed class SmallWorld
         Gone(peer);
     }
 
-    /// <summary>The power of a server goes when its disk has done so many more pieces of work.</summary>
+    /// <summary>Cuts a server's power after its disk has completed <paramref name="done"/> more operations.</summary>
     public void Crash(WorldPeer peer, int done)
     {
         peer.Crash(done);
@@ -114,7 +114,7 @@ internal sealed class SmallWorld
             Notifications.Remove(key);
     }
 
-    /// <summary>Everything that could happen now, in an order that depends on nothing but the history of the world.</summary>
+    /// <summary>The possible next events, in a deterministic order.</summary>
     public List<Action> Choices()
     {
         List<Action> choices = [];
@@ -149,7 +149,7 @@ internal sealed class SmallWorld
         return choices;
     }
 
-    /// <summary>One thing happens, chosen by chance; if nothing can, time passes.</summary>
+    /// <summary>Runs one random event, or advances the clock if none is possible.</summary>
     public void Step()
     {
         List<Action> choices = Choices();
@@ -161,7 +161,7 @@ internal sealed class SmallWorld
         Check.AfterStep();
     }
 
-    /// <summary>Time goes on to whatever is due next, or a little.</summary>
+    /// <summary>Advances the clock by the given time, or by default to the next timer (at most 500 ms).</summary>
     public void Advance(long? milliseconds = null)
     {
         long next = Peers.Where(static peer => peer.Core is not null).Select(static peer => peer.Core!.NextTickAt).DefaultIfEmpty(Now + 50).Min();
@@ -173,7 +173,7 @@ internal sealed class SmallWorld
         }
     }
 
-    /// <summary>Steps until something is so.</summary>
+    /// <summary>Runs steps until the condition holds.</summary>
     public void Until(Func<bool> condition, string what, int steps = 20_000)
     {
         for (int i = 0; i < steps; i++)
@@ -190,7 +190,7 @@ internal sealed class SmallWorld
         $"{Notifications.Count} notifications, {string.Join(", ", Peers.Select(static peer => $"{peer.Sid}: {peer.Transfers.Count} transfers"))}, "
         + string.Join(", ", Wires.Select(static wire => $"{wire.Up.From.Sid}-{wire.Up.To.Sid}: {wire.Up.InFlight.Count} up, {wire.Down.InFlight.Count} down"));
 
-    /// <summary>Steps until all that run are in one ensemble and nothing is on its way.</summary>
+    /// <summary>Runs steps until all running servers serve under one leader and have applied all of its entries.</summary>
     public void Settle() => Until(
         () => Leader is { } leader && leader.Core!.LastCommitted == leader.Core.History.Last
             && Peers.Where(static peer => peer.Core is not null).All(peer =>

@@ -11,8 +11,8 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Tests.Consensus.World;
 
 /// <summary>
-/// A number for everything that the future of a small world depends on. It follows every field of every object, so that nothing can be
-/// forgotten, except what is named here: what never changes, what only counts, and elections, which are explored by themselves.
+/// Hashes all the state that can affect a simulation's future. It visits every field by reflection, so new fields are included
+/// automatically. It skips constants, counters and elections, which are explored separately.
 /// </summary>
 internal sealed class StateHash
 {
@@ -24,7 +24,7 @@ internal sealed class StateHash
         typeof(LeaderElection), typeof(Random),
     ];
 
-    // Numbers of links and elections, and texts for people.
+    // Link IDs, election rounds and diagnostics.
     private static readonly HashSet<string> IgnoredFields =
     [
         "<Id>k__BackingField", "<Round>k__BackingField", "<Trace>k__BackingField", "<Probes>k__BackingField",
@@ -33,10 +33,10 @@ internal sealed class StateHash
     private readonly Dictionary<object, int> _seen = new(ReferenceEqualityComparer.Instance);
     private ulong _hash = 0xCBF29CE484222325;
 
-    /// <summary>The number of what was added so far.</summary>
+    /// <summary>The hash of everything added so far.</summary>
     public ulong Value => _hash;
 
-    /// <summary>Adds an object and all that it leads to.</summary>
+    /// <summary>Adds an object and everything reachable from it.</summary>
     public void Add(object? value)
     {
         switch (value)
@@ -73,7 +73,6 @@ internal sealed class StateHash
         }
     }
 
-    /// <summary>Adds a number.</summary>
     public void Mix(ulong value) => _hash = (BitOperations.RotateLeft(_hash, 23) ^ value) * 0x9E3779B97F4A7C15;
 
     private void AddParts(object value)
@@ -84,7 +83,7 @@ internal sealed class StateHash
 
         if (!type.IsValueType)
         {
-            // What was met before is known by its place.
+            // An object that was already visited is hashed by its visit order.
             ref int place = ref CollectionsMarshal.GetValueRefOrAddDefault(_seen, value, out bool isKnown);
             if (isKnown)
             {
@@ -112,7 +111,7 @@ internal sealed class StateHash
         }
     }
 
-    /// <summary>Numbers of entries go on for ever, and mean the same wherever they begin.</summary>
+    /// <summary>Adds a history without its entry numbers, which grow without bound and do not affect behavior.</summary>
     private void Add(History history)
     {
         foreach (Zxid mark in (ReadOnlySpan<Zxid>)[history.Base, history.Last, history.Persisted, history.Committed, history.Agreed, history.Delivered])

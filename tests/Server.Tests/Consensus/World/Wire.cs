@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>One direction of a connection: what was sent and has not arrived, in order.</summary>
+/// <summary>One direction of a connection, with its packets in flight.</summary>
 internal sealed class Pipe(WorldPeer from, WorldPeer to)
 {
     public WorldPeer From { get; } = from;
@@ -25,7 +25,7 @@ internal sealed class Wire
         Down = new Pipe(leader, learner);
     }
 
-    /// <summary>What the checks know of what was said on it.</summary>
+    /// <summary>What the invariant checker has recorded about this connection.</summary>
     public WorldCheck.LinkState Said { get; } = new();
 
     public PeerLink AtLearner { get; }
@@ -38,12 +38,12 @@ internal sealed class Wire
     /// <summary>Leader to learner.</summary>
     public Pipe Down { get; }
 
-    /// <summary>Ends that know that it is over.</summary>
+    /// <summary>Whether the learner knows that the connection is closed.</summary>
     public bool LearnerKnows { get; set; }
 
     public bool LeaderKnows { get; set; }
 
-    /// <summary>Nothing gets through any more, in either direction.</summary>
+    /// <summary>Whether new packets are dropped in both directions.</summary>
     public bool IsCut { get; set; }
 
     public bool IsOver => LearnerKnows && LeaderKnows;
@@ -64,7 +64,7 @@ internal sealed class Wire
             LeaderKnows = true;
     }
 
-    /// <summary>Cuts what a peer has written into packets.</summary>
+    /// <summary>Splits a peer's output into packets and clears it.</summary>
     public static List<byte[]> Split(FrameBuffer output)
     {
         List<byte[]> packets = [];

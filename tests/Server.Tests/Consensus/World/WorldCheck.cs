@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>What may never be otherwise, looked at from outside: the predicates of ZAB, on disks, trees and wires.</summary>
+/// <summary>Checks the Zab invariants against the disks, trees and connections of a simulation.</summary>
 internal sealed class WorldCheck(SmallWorld world)
 {
     private readonly List<Entry> _committed = [];
@@ -13,7 +13,7 @@ internal sealed class WorldCheck(SmallWorld world)
     private readonly Dictionary<long, int> _promised = [];
     private readonly Dictionary<long, (int Accepted, int Current)> _epochs = [];
 
-    /// <summary>The last entry that anybody is known to have served.</summary>
+    /// <summary>The last entry that any server is known to have served.</summary>
     public Zxid LastCommitted => _committed.Count == 0 ? Zxid.Zero : _committed[^1].Zxid;
 
     public int CommittedCount => _committed.Count;
@@ -28,7 +28,7 @@ internal sealed class WorldCheck(SmallWorld world)
         Assert.True(leader.Core!.Status.IsEstablished || entry.Number == Entry.Empty);
     }
 
-    /// <summary>Prefix, total order and agreement: what anybody serves continues one sequence.</summary>
+    /// <summary>Checks total order and agreement: every server delivers a prefix of the same sequence.</summary>
     public void Delivered(WorldPeer peer, int index)
     {
         Entry entry = peer.Tree[index];
@@ -50,7 +50,7 @@ internal sealed class WorldCheck(SmallWorld world)
             Delivered(peer, i);
     }
 
-    /// <summary>Unique leader, epochs that increase, and commits that survive.</summary>
+    /// <summary>Checks that an epoch has only one leader, and that this leader has every committed entry.</summary>
     public void Established(WorldPeer peer, in PeerStatus status)
     {
         if (status.State != PeerState.Leading)
@@ -62,11 +62,11 @@ internal sealed class WorldCheck(SmallWorld world)
             Assert.True(i < peer.Disk.Log.Count && peer.Disk.Log[i] == _committed[i], $"{peer} lacks {_committed[i]}");
     }
 
-    /// <summary>A sync is answered only when everything that was committed anywhere before it is here.</summary>
+    /// <summary>Checks that a confirmed sync covers everything that was committed before it was requested.</summary>
     public void SyncConfirmed(WorldPeer leader, Zxid committedBefore) =>
         Assert.True(leader.Core!.LastCommitted >= committedBefore, $"{leader}: a sync did not see {committedBefore}");
 
-    /// <summary>A packet goes to the network.</summary>
+    /// <summary>Checks a packet that a server is sending.</summary>
     public void Sent(WorldPeer peer, Wire wire, in QuorumPacketView packet)
     {
         LinkState state = wire.Said;
@@ -137,7 +137,7 @@ internal sealed class WorldCheck(SmallWorld world)
             Assert.Equal(state.Epoch, zxid.Epoch);
             Assert.Equal(state.Epoch, peer.Disk.CurrentEpoch);
 
-            // The history that the acknowledgement stands for, whatever has been given beyond it.
+            // The acknowledgement covers the history up to NEWLEADER, even if later entries have been sent.
             Assert.True(state.History == Zxid.Zero || peer.Disk.Contains(state.History), $"{peer} acknowledges a history up to {state.History}");
             state.IsHistoryAcknowledged = true;
             return;
@@ -160,7 +160,7 @@ internal sealed class WorldCheck(SmallWorld world)
         return tally.IsDecided;
     }
 
-    /// <summary>What was said on a connection.</summary>
+    /// <summary>The protocol state of a connection, derived from its packets.</summary>
     internal sealed class LinkState
     {
         public int Epoch { get; set; }

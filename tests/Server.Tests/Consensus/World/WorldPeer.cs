@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
-/// <summary>One server of the small world: a disk that survives, and a core that does not.</summary>
+/// <summary>One server of a <see cref="SmallWorld"/>. Its disk survives a crash, and its core does not.</summary>
 internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
 {
     private readonly Queue<Zxid> _syncs = new();
@@ -16,16 +16,16 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
     /// <summary>The core; null while the server is down.</summary>
     public ZabPeer? Core { get; private set; }
 
-    /// <summary>What is in the tree.</summary>
+    /// <summary>The entries applied to the tree.</summary>
     public List<Entry> Tree { get; private set; } = [];
 
-    /// <summary>Whether the tree is known to hold committed entries only, so that clients are served from it.</summary>
+    /// <summary>Whether the server serves clients, which requires a tree with only committed entries.</summary>
     public bool IsServing { get; private set; }
 
-    /// <summary>Long work that is not done: the link, and what doing it means.</summary>
+    /// <summary>The pending transfers, each with its link and the action that completes it.</summary>
     public List<(PeerLink Link, Action Do)> Transfers { get; } = [];
 
-    /// <summary>The leader whose connection is wanted; -1 for none.</summary>
+    /// <summary>The ID of the leader that this server is connecting to, or -1.</summary>
     public long ConnectingTo { get; private set; } = -1;
 
     public List<string> Trace { get; } = [];
@@ -58,7 +58,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
         Stop();
     }
 
-    /// <summary>The power goes when the disk has done so many more pieces of work.</summary>
+    /// <summary>Cuts the power after the disk has completed <paramref name="done"/> more operations.</summary>
     public void Crash(int done)
     {
         Disk.Crash(done);
@@ -76,7 +76,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
         IsServing = false;
     }
 
-    /// <summary>One turn, carried out as Hosting would.</summary>
+    /// <summary>Runs one loop iteration and carries out its output, as the real host does.</summary>
     public void Turn(Action<ZabPeer> inputs)
     {
         ZabPeer core = Core!;
@@ -103,7 +103,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
 
     public void CompleteDiskWork() => Disk.Complete(Tree.Count, (input, history) => Turn(core =>
     {
-        // What the tree holds beyond a cut, or beside a snapshot, is gone before the core hears of it.
+        // After a truncation or a snapshot install, the tree is replaced before the core is notified.
         if (history is not null)
             ReplaceTree(history);
         input(core);
@@ -121,7 +121,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
         Proposed++;
     });
 
-    /// <summary>A client of this server asks for a sync, if this server leads.</summary>
+    /// <summary>Requests a sync for a local client, if this server leads.</summary>
     public void Sync() => Turn(core =>
     {
         if (!IsLeader)
@@ -130,7 +130,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
         core.ConfirmSync(null);
     });
 
-    /// <summary>A snapshot has arrived on the link to the leader.</summary>
+    /// <summary>Delivers a snapshot from the leader.</summary>
     public void ReceiveSnapshot(Wire wire, List<Entry> image)
     {
         Snapshot = image;
@@ -214,7 +214,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
         if (outbox.Disk.Exists(static order => order.Kind == DiskOrderKind.InstallSnapshot))
             Snapshot = null;
 
-        // What stands in the output precedes the work that goes to the same link.
+        // Buffered packets must be sent before a transfer starts on the same link.
         foreach (PeerLink link in outbox.Dirty)
             Flush(link);
         foreach (TransferOrder order in outbox.Transfers)
@@ -276,7 +276,7 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
     {
         int index = Disk.Log.FindLastIndex(entry => entry.Zxid <= zxid);
 
-        // The entry itself may be the last one of the snapshot; what lies before that is not in the files.
+        // The entry itself may be the last one in the snapshot. Earlier entries are not in the log files.
         return index < 0 || index + 1 < Disk.Fence ? null : Disk.Log[index].Zxid;
     }
 
