@@ -83,7 +83,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task No_client_can_resume_the_session_that_stands_for_the_hold()
+    public async Task Client_cannot_resume_the_placeholder_session_of_the_restore_hold()
     {
         await using TestServer server = await StartAsync();
         await server.Host.RestoreAsync((await server.Host.SnapshotAsync()).File);

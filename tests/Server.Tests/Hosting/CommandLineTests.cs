@@ -4,7 +4,7 @@ using Coordination.Server.Diagnostics;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The arguments of the program.</summary>
+/// <summary>Parsing of the server's command line.</summary>
 public sealed class CommandLineTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class CommandLineTests
     [InlineData("a.cfg b.cfg", "Unrecognized command or argument 'b.cfg'.")]
     [InlineData("a.cfg serve", "'a.cfg' is before the command 'serve'. Put arguments after the command.")]
     [InlineData("serve --x", "Unknown option --x.")]
-    public void What_is_not_understood_is_named(string arguments, string expected)
+    public void Unrecognized_argument_is_named_in_the_error(string arguments, string expected)
     {
         ParseResult parsed = ServerCommandLine.Build([]).Parse(arguments.Split(' '));
         Assert.Contains(expected, parsed.Errors.Select(error => error.Message));
@@ -23,7 +23,7 @@ public sealed class CommandLineTests
     [InlineData("conf/zoo.cfg")]
     [InlineData("serve")]
     [InlineData("serve conf/zoo.cfg")]
-    public void A_server_is_asked_for_with_and_without_the_word(string arguments) =>
+    public void Serve_command_is_optional(string arguments) =>
         Assert.Empty(ServerCommandLine.Build([]).Parse(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Errors);
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class CommandLineTests
     [InlineData("@file", false)]
     [InlineData("[diagram]", false)]
     [InlineData("a.cfg b.cfg", false)]
-    public void The_grammar_is_left_out_only_where_it_would_find_a_file_or_nothing(string arguments, bool isPlain)
+    public void Parser_is_bypassed_only_for_no_arguments_or_a_single_file(string arguments, bool isPlain)
     {
         string[] words = arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(isPlain, ServerCommandLine.IsPlain(words));
@@ -48,11 +48,11 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void Every_command_is_known_by_name() =>
+    public void No_subcommand_is_mistaken_for_a_file() =>
         Assert.All(ServerCommandLine.Build([]).Subcommands, command => Assert.False(ServerCommandLine.IsPlain([command.Name])));
 
     [Fact]
-    public async Task The_version_is_the_one_that_clients_are_shown()
+    public async Task Version_option_prints_the_version_that_clients_see()
     {
         StringWriter output = new();
         int code = await ServerCommandLine.Build([]).Parse(["--version"]).InvokeAsync(

@@ -21,7 +21,7 @@ public sealed class CommitDelayTests
     public CommitDelayTests() => _delay = new(new MonotonicClock(_time));
 
     [Fact]
-    public void Create_is_written_with_the_next_write_and_before_it()
+    public void Delayed_create_is_written_in_order_with_the_next_write()
     {
         Assert.Empty(Write(entries: 1, joinsQueue: true));
         Assert.Empty(Write(entries: 0));
@@ -50,7 +50,7 @@ public sealed class CommitDelayTests
     [InlineData(0.2, 1, 10_000)]
     [InlineData(1.0, 1, 19)]
     [InlineData(CommitDelay.MaxDelay, 0, 19)]
-    public void Delay_is_rarely_tried_if_no_write_follows_soon(double milliseconds, int following, int delays)
+    public void Delay_backs_off_if_no_write_follows_soon(double milliseconds, int following, int delays)
     {
         int delayed = 0;
         for (int i = 0; i < 10_000; i++)
@@ -72,7 +72,7 @@ public sealed class CommitDelayTests
     [InlineData("/busy/holder", "/busy/item", CreateMode.Persistent, 0, false)]
     [InlineData("/busy/holder", "/free/next", CreateMode.Ephemeral, 0, false)]
     [InlineData("/free/holder", "/free/again", CreateMode.Ephemeral, 0, false)]
-    public void Only_a_create_behind_other_waiters_joins_a_queue(string deleted, string created, CreateMode mode, long later, bool joins)
+    public void Only_a_create_after_other_waiters_joins_a_queue(string deleted, string created, CreateMode mode, long later, bool joins)
     {
         ReplicaDriver driver = new();
         TestClient client = driver.Connect();
@@ -91,7 +91,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Creates_that_nothing_follows_are_answered_and_survive_a_kill()
+    public async Task Delayed_creates_without_a_following_write_are_answered_and_survive_a_kill()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using (RawClient client = await ConnectAsync(server))
@@ -181,7 +181,7 @@ public sealed class CommitDelayTests
         return [.. batch.Entries.Select(static entry => entry.Zxid.Value)];
     }
 
-    /// <summary>A clock by which no delay ever expires. The server does not know it as a manual clock.</summary>
+    /// <summary>A frozen clock, so no delay expires. The server does not recognize it as a manual clock.</summary>
     private sealed class StoppedTime : TimeProvider
     {
         private readonly long _now = System.GetTimestamp();

@@ -11,7 +11,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void A_bucket_of_tokens_lets_a_burst_pass_and_fills_with_time()
+    public void Token_bucket_admits_a_burst_and_refills_over_time()
     {
         ConnectionThrottle throttle = new(new() { Tokens = 3, FillTime = TimeSpan.FromMilliseconds(10), FillCount = 2 }, () => 0.5, now: 0);
         Assert.Equal([true, true, true, false], Enumerable.Range(0, 4).Select(_ => throttle.Admits(isNew: true, now: 5)));
@@ -22,7 +22,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     }
 
     [Fact]
-    public void New_sessions_may_cost_more_than_those_that_come_back()
+    public void New_sessions_cost_more_tokens_than_resumed_ones_when_weighted()
     {
         ConnectionThrottle throttle = new(new() { Tokens = 5, Weighted = true }, () => 0.5, now: 0);
         Assert.True(throttle.Admits(isNew: true, now: 0));
@@ -32,7 +32,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     }
 
     [Fact]
-    public void While_the_bucket_is_empty_more_is_dropped_at_random_and_less_when_it_is_full_again()
+    public void Drop_probability_rises_while_the_bucket_is_empty_and_falls_when_it_refills()
     {
         ConnectionThrottleOptions options = new()
         {
@@ -48,14 +48,14 @@ public sealed class ConnectionThrottleTests : IDisposable
             Assert.False(throttle.Admits(isNew: true, now));
         Assert.Equal(0.6, throttle.DropProbability, precision: 6);
 
-        // Full again, but still dropped at random, until the probability is below what is drawn.
+        // The bucket is full again, but connections are dropped until the probability falls below the random value.
         Assert.False(throttle.Admits(isNew: true, now: 2000));
         Assert.True(throttle.Admits(isNew: true, now: 2001));
         Assert.Equal(0.4, throttle.DropProbability, precision: 6);
     }
 
     [Fact]
-    public async Task A_session_too_many_is_closed_without_an_answer_and_counted()
+    public async Task Throttled_connection_is_closed_without_a_response_and_logged()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.ConnectionThrottle.Tokens = 2;
@@ -71,7 +71,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     }
 
     [Fact]
-    public async Task A_large_request_too_many_closes_its_connection()
+    public async Task Request_over_the_large_request_budget_closes_its_connection()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.LargeRequestThreshold = 1000;

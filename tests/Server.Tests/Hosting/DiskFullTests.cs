@@ -5,13 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A full disk costs writes, and nothing else: reads, watches and sessions go on, and writes come back by themselves.</summary>
+/// <summary>A full disk blocks only writes. Reads, watches and sessions continue, and writes resume automatically.</summary>
 public sealed class DiskFullTests : IDisposable
 {
     internal static readonly DiskSpace Plenty = new(1L << 30, 1L << 32);
     internal static readonly DiskSpace Scarce = new(8L << 20, 1L << 32);
 
-    /// <summary>By its answer our clients know that a quorum has heard of them.</summary>
+    /// <summary>The request with which a Coordination client confirms that a quorum has heard from it.</summary>
     private static readonly MultiRequest Probe = new([new MultiOperation(OpCode.Check, "/", Version: -2)]);
 
     private readonly TempDirectory _directory = new();
@@ -19,7 +19,7 @@ public sealed class DiskFullTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Below_the_reserve_writes_are_refused_and_reads_and_sessions_served_until_there_is_room()
+    public async Task Server_below_its_disk_reserve_refuses_writes_and_serves_reads_until_space_is_freed()
     {
         FailingDisk disk = new() { Room = Plenty };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -40,7 +40,7 @@ public sealed class DiskFullTests : IDisposable
         Assert.Equal((ErrorCode.Ok, zxid), (sync.Header.Error, sync.Header.Zxid));
         Assert.Equal([1], (await client.ReadAsync("/a"))!);
 
-        // Sessions come and go, and take their ephemerals along.
+        // Sessions can still be opened and closed.
         using RawClient other = await server.ConnectAsync();
         Assert.Equal([1], (await other.ReadAsync("/a"))!);
         await other.SendFrameAsync(new RequestHeader(9, OpCode.CloseSession));
@@ -53,7 +53,7 @@ public sealed class DiskFullTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refusal_waits_behind_the_sessions_own_writes()
+    public async Task Disk_full_error_is_sent_after_the_sessions_earlier_writes()
     {
         FailingDisk disk = new() { Room = Plenty };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -86,7 +86,7 @@ public sealed class DiskFullTests : IDisposable
     }
 
     [Fact]
-    public async Task A_start_on_a_disk_without_room_serves_reads_and_sessions()
+    public async Task Server_started_on_a_full_disk_serves_reads_and_sessions()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
@@ -98,7 +98,7 @@ public sealed class DiskFullTests : IDisposable
     }
 
     [Fact]
-    public async Task The_last_quarter_of_the_reserve_is_for_sessions_that_are_there()
+    public async Task Last_quarter_of_the_reserve_is_kept_for_existing_sessions()
     {
         FailingDisk disk = new() { Room = Scarce };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -125,7 +125,7 @@ public sealed class DiskFullTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Where_the_disk_is_full_superfluous_files_go_without_a_snapshot_unless_all_are_to_stay(bool purge)
+    public async Task Full_disk_purges_old_snapshots_unless_purging_is_disabled(bool purge)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
@@ -133,12 +133,12 @@ public sealed class DiskFullTests : IDisposable
         options.PurgeOldFiles = false;
         await using (TestServer first = await TestServer.StartAsync(options))
         {
-            // No znode that lasts: copies of the first snapshot would not hold it, whatever they are called.
+            // The znode is ephemeral, because the renamed copies of the first snapshot would lack a persistent one.
             using RawClient client = await first.ConnectAsync();
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1], CreateMode.Ephemeral)).Header.Error);
         }
 
-        // Apache keeps whatever it wrote, unless told otherwise.
+        // Apache keeps all of its snapshots by default.
         string snapshot = Assert.Single(Snapshots());
         string versions = Path.GetDirectoryName(snapshot)!;
         for (int i = 1; i < 9; i++)
@@ -157,11 +157,11 @@ public sealed class DiskFullTests : IDisposable
             Assert.Equal(before, Snapshots().Length);
     }
 
-    /// <summary>The log may be on another disk, and the room be missing for a moment only.</summary>
+    /// <summary>The log may be on another disk, or the space may be missing only briefly.</summary>
     [Theory]
     [InlineData("open")]
     [InlineData("pwrite")]
-    public async Task A_snapshot_that_finds_no_room_is_given_up_and_writes_go_on(string call)
+    public async Task Snapshot_is_abandoned_on_a_full_disk_and_writes_continue(string call)
     {
         FailingDisk disk = new() { Room = Plenty };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);

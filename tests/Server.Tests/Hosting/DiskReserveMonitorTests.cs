@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The mark of the disk's reserve is seen in time, even where the thread that looks at the disk does not get to run.</summary>
+/// <summary>Low free space is detected in time even if the thread that checks the disk never runs.</summary>
 public sealed class DiskReserveMonitorTests
 {
     private const long Mark = 16 << 20;
@@ -17,7 +17,7 @@ public sealed class DiskReserveMonitorTests
     private readonly List<Action> _asked = [];
 
     [Fact]
-    public void Half_of_the_room_asks_for_a_look_once_and_all_of_it_has_the_writer_look()
+    public void Writer_requests_one_check_at_half_of_the_headroom_and_checks_itself_when_it_is_used_up()
     {
         DiskReserveMonitor watch = Watch();
         watch.Wrote(1 << 20);
@@ -33,7 +33,7 @@ public sealed class DiskReserveMonitorTests
     }
 
     [Fact]
-    public void Without_a_mark_nobody_looks_whatever_is_written()
+    public void Disk_is_never_checked_without_a_reserve()
     {
         DiskReserveMonitor watch = Watch(mark: 0);
         watch.Wrote(long.MaxValue / 4);

@@ -21,7 +21,7 @@ public sealed class DurabilityTests : IDisposable
     [InlineData(TransportKind.Streams, SyncStrategy.InPlace)]
     [InlineData(TransportKind.Polling, SyncStrategy.Thread)]
     [InlineData(TransportKind.Polling, SyncStrategy.InPlace)]
-    internal async Task Acknowledged_writes_are_there_after_a_kill_with_every_strategy(TransportKind transport, SyncStrategy sync)
+    internal async Task Acknowledged_writes_survive_a_kill_with_every_sync_strategy(TransportKind transport, SyncStrategy sync)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.Sync = sync;
@@ -43,7 +43,7 @@ public sealed class DurabilityTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams, SyncStrategy.Thread)]
     [InlineData(TransportKind.Polling, SyncStrategy.InPlace)]
-    internal async Task A_failed_sync_is_never_acknowledged_and_ends_the_replica(TransportKind transport, SyncStrategy sync)
+    internal async Task Failed_fsync_is_never_acknowledged_and_stops_the_replica(TransportKind transport, SyncStrategy sync)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.Sync = sync;
@@ -71,7 +71,7 @@ public sealed class DurabilityTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Snapshots_are_written_while_requests_are_served_and_old_files_go(TransportKind transport)
+    internal async Task Snapshots_are_written_and_old_files_purged_while_requests_are_served(TransportKind transport)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.SnapshotEvery = 100;

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The ensemble that a process brings along: what its verbs do to members and to their clients.</summary>
+/// <summary>How the operations of an embedded ensemble affect its members and their clients.</summary>
 public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan SyncLimit = new EmbeddedEnsembleOptions().TickTime * new EmbeddedEnsembleOptions().SyncLimit;
@@ -25,7 +25,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task It_has_a_leader_when_it_is_started_and_leaves_no_directory_behind()
+    public async Task Ensemble_starts_with_a_leader_and_deletes_its_directory_on_dispose()
     {
         string directory;
         await using (EmbeddedEnsemble ensemble = await StartAsync())
@@ -48,7 +48,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task The_others_go_on_when_the_leader_is_killed_and_it_catches_up_when_it_comes_back(TransportKind transport)
+    internal async Task Ensemble_fails_over_when_the_leader_is_killed_and_the_old_leader_catches_up(TransportKind transport)
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(Over(transport));
         EmbeddedMember old = ensemble.Leader!;
@@ -70,7 +70,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task A_leader_that_is_stopped_hands_over_first(TransportKind transport)
+    internal async Task Stopping_the_leader_transfers_leadership_first(TransportKind transport)
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(Over(transport));
         EmbeddedMember old = ensemble.Leader!;
@@ -78,8 +78,8 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
         await ensemble.StopAsync(old.Id);
 
-        // Somebody leads a later epoch by the time the old one has stopped: nobody had to notice that it is gone.
-        // Its epoch is read only once, because it steps down if the old leader was its only follower for a tick.
+        // A successor leads a later epoch without waiting for a timeout. Read its epoch only once, because it steps down if the old leader
+        // was its only follower for a tick.
         int next = 0;
         await ensemble.WaitAsync(all => (next = all.Leader?.Epoch ?? 0) > 0).AsTask().WaitAsync(Hang.Limit);
         Assert.True(next > epoch);
@@ -88,16 +88,16 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task Leadership_is_transferred_to_whoever_is_named()
+    public async Task Leadership_is_transferred_to_the_requested_member()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         foreach (long id in new long[] { 1, 2, 3, 1 })
             await ensemble.GiveLeadershipAsync(id, Hang.Limit, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Its connections stand, and nobody has noticed yet that it does not answer.</summary>
+    /// <summary>The paused member's connections stay open, and its silence has not been detected yet.</summary>
     [Fact]
-    public async Task A_member_that_stands_still_is_not_given_leadership_and_no_write_waits_for_it()
+    public async Task Transfer_to_a_paused_member_fails_without_blocking_writes()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         EmbeddedMember leader = ensemble.Leader!;
@@ -112,7 +112,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task A_leader_that_is_cut_off_closes_its_clients_and_follows_when_the_links_are_healed()
+    public async Task Partitioned_leader_disconnects_its_clients_and_follows_after_the_partition_heals()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         EmbeddedMember old = ensemble.Leader!;
@@ -135,7 +135,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task A_member_that_stands_still_is_given_up_and_comes_back_when_it_moves_again()
+    public async Task Paused_leader_is_replaced_and_follows_when_resumed()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         EmbeddedMember old = ensemble.Leader!;
@@ -150,7 +150,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         await ensemble.ResumeAsync(old.Id);
         await ensemble.WaitAsync(_ => old.State == EmbeddedMemberState.Following).AsTask().WaitAsync(Hang.Limit);
 
-        // Also one that is killed while it stands still lets go of everything.
+        // Killing a paused member must also release its ports and files.
         await ensemble.PauseAsync(old.Id);
         await ensemble.KillAsync(old.Id);
         await ensemble.RestartAsync(old.Id);
@@ -182,9 +182,9 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Null(await ReadAfterSyncAsync(second.Members[0], "/e"));
     }
 
-    /// <summary>Two of three might know nothing of what one has acknowledged alone.</summary>
+    /// <summary>Two new voters could form a quorum that lacks the writes that the single voter acknowledged.</summary>
     [Fact]
-    public async Task Data_is_not_given_to_another_number_of_voters()
+    public async Task Data_directory_is_refused_for_a_different_number_of_voters()
     {
         using TempDirectory directory = new("ensemble-");
         EmbeddedEnsembleOptions options = new() { DataDirectory = directory.Path, LoggerFactory = _log, TimeProvider = _time };
@@ -201,11 +201,14 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Equal([1], await ReadAfterSyncAsync(again.Members[1], "/a"));
     }
 
-    /// <summary>A follower that does not take a transaction leaves its leader, who would have the longest history, lead again and send it again.</summary>
+    /// <summary>
+    /// A follower that rejects a transaction leaves its leader. That leader has the longest history, so it would be elected again and
+    /// resend the transaction.
+    /// </summary>
     [Fact]
-    public async Task No_request_makes_a_transaction_that_followers_do_not_take()
+    public async Task Request_cannot_create_a_transaction_too_large_for_followers()
     {
-        // Whoever does not take one breaks his connection. Nothing else is to change the epoch.
+        // A follower that rejected a transaction would disconnect, which is the only thing here that can change the epoch.
         await using EmbeddedEnsemble ensemble = await StartAsync();
         int epoch = ensemble.Leader!.Epoch;
         foreach (EmbeddedMember member in ensemble.Members)
@@ -222,9 +225,9 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Equal(epoch, ensemble.Leader!.Epoch);
     }
 
-    /// <summary>They go with each request to the leader, and may be longer than any request.</summary>
+    /// <summary>Identities are forwarded to the leader with each request, and can be larger than the maximum request.</summary>
     [Fact]
-    public async Task All_identities_that_a_client_may_gather_reach_the_leader()
+    public async Task Follower_forwards_a_write_with_the_maximum_size_of_identities()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(
             new() { Configure = static (_, options) => options.MaxRequestSize = 4096 });
@@ -236,9 +239,9 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Equal(epoch, ensemble.Leader!.Epoch);
     }
 
-    /// <summary>Others may need its vote, whoever they can follow.</summary>
+    /// <summary>The other members may need its vote even though it cannot lead.</summary>
     [Fact]
-    public async Task A_member_that_is_given_a_quorum_port_that_is_taken_takes_votes_at_its_new_election_port()
+    public async Task Reconfigured_member_listens_on_its_new_election_port_even_if_its_quorum_port_is_taken()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions
         {
@@ -257,14 +260,14 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task Observers_serve_and_do_not_count()
+    public async Task Observers_serve_clients_but_do_not_count_toward_the_quorum()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions { Observers = 1 });
         Assert.Equal(EmbeddedMemberState.Observing, ensemble[4].State);
         using RawClient client = await ConnectAsync(ensemble[4]);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/through-the-observer", [])).Header.Error);
 
-        // Two of four are left, but one of three voters: no quorum.
+        // Two of four members remain, but only one of three voters, so there is no quorum.
         long[] voters = [.. ensemble.Members.Where(member => member.Id < 4 && member != ensemble.Leader).Select(static member => member.Id)];
         foreach (long id in voters)
             await ensemble.KillAsync(id);
@@ -272,7 +275,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task What_cannot_work_is_refused()
+    public async Task Invalid_options_member_ids_and_ports_in_use_are_refused()
     {
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await EmbeddedEnsemble.StartAsync(0));
         await Assert.ThrowsAsync<ServerConfigurationException>(async () => await EmbeddedEnsemble.StartAsync(3, new() { SyncLimit = 0 }));

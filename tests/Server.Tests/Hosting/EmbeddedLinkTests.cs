@@ -9,13 +9,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What goes wrong on a link goes wrong there alone, when it is told to and not before.</summary>
+/// <summary>Faults injected into an embedded link affect only that link, and only on request.</summary>
 public sealed class EmbeddedLinkTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_write_whose_reply_is_lost_has_happened()
+    public async Task Write_is_applied_even_though_its_reply_is_lost()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -50,7 +50,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task A_session_outlives_a_cut_and_others_do_not_notice()
+    public async Task Session_survives_a_cut_link_and_other_clients_are_unaffected()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -68,7 +68,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Behind_a_blocked_link_the_session_is_presumed_lost()
+    public async Task Session_is_presumed_lost_while_the_link_is_blocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -84,7 +84,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task What_is_sent_while_the_link_is_blocked_arrives_late()
+    public async Task Request_sent_over_a_blocked_link_arrives_after_it_is_restored()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -102,7 +102,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Refused_connections_are_refused_by_the_system_until_the_link_is_restored()
+    public async Task Refusing_link_fails_connects_with_ConnectionRefused_until_it_is_restored()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -120,7 +120,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Whatever_is_no_frame_passes_as_it_is()
+    public async Task Four_letter_command_passes_through_the_link_unchanged()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -133,7 +133,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Large_replies_come_through_whole()
+    public async Task Large_replies_pass_through_the_link_intact()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -156,7 +156,7 @@ public sealed class EmbeddedLinkTests
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         await client.CreateAsync("/a", cancellationToken: Stop);
 
-        // Another one for what is to fail soon: a quorum may take longer to write.
+        // Only this client has a short timeout, because the first client's quorum writes may take longer.
         await using CoordinationClient hasty = CoordinationClient.Create(
             link.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(300));
         await hasty.ConnectAsync(Stop);
@@ -166,7 +166,7 @@ public sealed class EmbeddedLinkTests
         link.Restore();
         await hasty.ConnectAsync(Stop);
 
-        // A read is sent again if its client has not noticed the cut so far, a create is not.
+        // Read first: if the client has not noticed the cut yet, a read is retried but a create is not.
         Assert.NotNull(await client.ExistsAsync("/a", Stop));
         await client.CreateAsync("/b", cancellationToken: Stop);
     }

@@ -14,7 +14,7 @@ public sealed class EmbeddedServerTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public async Task It_serves_on_a_free_port_and_leaves_no_directory_behind()
+    public async Task Server_listens_on_a_free_port_and_deletes_its_directory_on_dispose()
     {
         string directory;
         await using (EmbeddedServer server = await StartAsync())
@@ -29,7 +29,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task A_session_can_be_expired_and_takes_its_ephemerals_along()
+    public async Task Expiring_a_session_deletes_its_ephemerals()
     {
         await using EmbeddedServer server = await StartAsync();
         using RawClient doomed = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
@@ -95,7 +95,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task A_host_starts_it_first_finds_its_address_and_stops_when_it_fails()
+    public async Task Host_starts_the_embedded_server_exposes_its_address_and_stops_when_it_fails()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging();
@@ -172,7 +172,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task The_connection_string_is_the_address_that_is_listened_on()
+    public async Task Connection_string_matches_the_listen_address()
     {
         LoopbackPort.RequireIPv6();
         await using EmbeddedServer loopback = await EmbeddedServer.StartAsync(
@@ -212,7 +212,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task A_stopped_server_answers_its_callers()
+    public async Task Call_on_a_stopped_server_throws_instead_of_hanging()
     {
         await using EmbeddedServer server = await StartAsync();
         await server.StopAsync(TestContext.Current.CancellationToken);
@@ -224,7 +224,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task Stop_kill_and_dispose_at_once_end_in_one_end()
+    public async Task Concurrent_stop_kill_and_dispose_all_complete()
     {
         for (int round = 0; round < 6; round++)
         {

@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Whether a file makes a server a member of an ensemble, and which.</summary>
+/// <summary>How a <c>zoo.cfg</c> determines whether a server is an ensemble member, and with which ID.</summary>
 public sealed class EnsembleConfigurationTests : IDisposable
 {
     private const string Three = "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n";
@@ -20,7 +20,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void The_usual_file_of_an_ensemble_is_understood()
+    public void Typical_ensemble_file_is_parsed()
     {
         ServerConfiguration configuration = Read(
             Limits + Three + "server.4=d:2888:3888:observer\nelectionAlg=3\ncnxTimeout=700\nquorumCnxnTimeoutMs=900\nelectionPortBindRetry=0\n"
@@ -50,10 +50,10 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("initLimit=10\nsyncLimit=5\n")]
-    public void Without_members_a_server_runs_alone(string lines) => Assert.Null(Read(lines).Options.Ensemble.Members);
+    public void Server_without_members_is_standalone(string lines) => Assert.Null(Read(lines).Options.Ensemble.Members);
 
     [Fact]
-    public void One_voter_alone_runs_alone_unless_that_is_forbidden()
+    public void Single_voter_is_standalone_unless_standaloneEnabled_is_false()
     {
         ServerConfiguration alone = Read("server.2=b:2888:3888\n");
         Assert.Null(alone.Options.Ensemble.Members);
@@ -66,7 +66,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [Theory]
     [InlineData("zoo.dynamic", 0)]
     [InlineData("zoo.cfg.dynamic.100000a", 0x100000a)]
-    public void The_members_may_stand_in_a_file_of_their_own_that_is_named_by_their_version(string name, long version)
+    public void Members_are_read_from_a_dynamic_file_whose_name_gives_the_version(string name, long version)
     {
         string path = _directory.Combine(name);
         File.WriteAllText(path, Three.Trim());
@@ -79,7 +79,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData("tickTime=5", ":1: tickTime is not allowed in this file")]
     [InlineData("server.1=a:1", ":1: ")]
     [InlineData("", ": the file lists no members")]
-    public void The_file_of_the_members_holds_nothing_else(string text, string expected)
+    public void Dynamic_file_with_anything_but_valid_members_is_refused(string text, string expected)
     {
         string path = _directory.Combine("zoo.dynamic");
         File.WriteAllText(path, text);
@@ -87,7 +87,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void A_server_that_is_being_taken_in_starts_though_the_committed_list_lacks_it()
+    public void Server_being_added_starts_although_the_committed_list_lacks_it()
     {
         string committed = _directory.Combine("zoo.cfg.dynamic.100000005");
         File.WriteAllText(committed, "server.1=a:2888:3888\nserver.3=c:2888:3888\n");
@@ -98,13 +98,13 @@ public sealed class EnsembleConfigurationTests : IDisposable
         EnsembleOptions ensemble = Read(lines).Options.Ensemble;
         Assert.Equal((2, 0x100000005), (ensemble.Own!.Id, ensemble.Members!.Version));
 
-        // Written into a list of its own, it still finds those who have to agree.
+        // With the members listed in zoo.cfg, the server still finds the previous configuration, which must agree to the change.
         ensemble = Read($"{Limits}reconfigEnabled=true\n{Three}").Options.Ensemble;
         Assert.Equal((0, 0x100000005), (ensemble.Members!.Version, ensemble.Replaced!.Version));
     }
 
     [Fact]
-    public void Members_stand_in_one_place()
+    public void Dynamic_file_must_exist_and_excludes_members_in_zoo_cfg()
     {
         Refuses($"{Limits}{Three}dynamicConfigFile=/d\n", "server.1 must be in the file that dynamicConfigFile names");
         Refuses(Limits + "dynamicConfigFile=/nowhere/at/all\n", "cannot read '/nowhere/at/all'");
@@ -115,21 +115,21 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData("server.2=[::]:2888:3888", true, true)]
     [InlineData("server.2=0.0.0.0:2888:3888", false, false)]
     [InlineData("server.2=b:2888:3888", true, false)]
-    public void An_address_that_is_of_no_use_to_others_is_named_where_they_are_told_of_it(string own, bool reconfigures, bool isNamed)
+    public void Own_wildcard_address_causes_a_warning_if_reconfiguration_is_enabled(string own, bool reconfigures, bool isNamed)
     {
         ServerConfiguration read = Read($"{Limits}reconfigEnabled={reconfigures}\nserver.1=a:2888:3888\n{own}\nserver.3=c:2888:3888\n");
         Assert.Equal(isNamed, read.Warnings.Any(static warning => warning.Contains("quorumListenOnAllIPs=true", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void A_file_does_not_bring_back_members_from_before_the_server_ran_without_one()
+    public void File_with_a_member_list_older_than_the_stored_one_is_refused()
     {
         EnsembleFile kept = new(PhysicalDisk.Instance, _directory.Path);
         kept.KeepCommitted(QuorumConfiguration.Parse($"{Three}server.4=d:2888:3888\nversion=100000005"));
         Refuses(Limits + Three, $"the member list in '{kept.Path}' (version 100000005) is newer");
         Refuses("", "is newer");
 
-        // The same ones, newer ones, and whatever the operator wants after he has deleted the others.
+        // The same list and a newer list are accepted, and so is any list after the stored one is deleted.
         Assert.Equal(4, Read($"{Limits}{Three}server.4=d:2888:3888\n").Options.Ensemble.Members!.Members.Count);
         string newer = _directory.Combine("zoo.cfg.dynamic.100000006");
         File.WriteAllText(newer, Three);
@@ -149,13 +149,13 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData(Limits + "standaloneEnabled=false\n", "at least one participant")]
     [InlineData(Limits + Three + "electionAlg=0\n", "electionAlg=0 is not allowed; it must be 3")]
     [InlineData(Limits + Three + "peerType=leader\n", "must be participant or observer")]
-    public void What_cannot_work_is_refused_with_the_reason(string lines, string expected) => Refuses(lines, expected);
+    public void Invalid_ensemble_settings_are_refused_with_the_reason(string lines, string expected) => Refuses(lines, expected);
 
     [Theory]
     [InlineData(null, "myid")]
     [InlineData("two", "must be this member's id, not 'two'")]
     [InlineData("300", "the maximum is 254")]
-    public void A_member_needs_its_number(string? text, string expected)
+    public void Missing_or_invalid_myid_is_refused(string? text, string expected)
     {
         if (text is null)
             File.Delete(_directory.Combine("myid"));
@@ -168,7 +168,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData("peerType=observer\n" + Three, "the member list says Participant")]
     [InlineData("server.1=a:1:2\nserver.2=b:1:2\n", "cannot tolerate a server failure")]
     [InlineData(Three + "server.4=a:1:2\n", "4 voters tolerate no more failures than 3")]
-    public void What_is_unwise_is_said(string lines, string expected) =>
+    public void Questionable_member_list_causes_a_warning(string lines, string expected) =>
         Assert.Contains(expected, Assert.Single(Read(Limits + lines).Warnings), StringComparison.Ordinal);
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void The_list_may_say_where_clients_connect_but_not_otherwise_than_the_file()
+    public void Client_address_in_the_member_list_applies_unless_it_contradicts_zoo_cfg()
     {
         const string list = "server.1=a:1:2\nserver.2=b:1:2:participant;127.0.0.1:2777\nserver.3=c:1:2\n";
         CoordinationServerOptions options = Read(Limits + list).Options;
@@ -190,14 +190,14 @@ public sealed class EnsembleConfigurationTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_has_no_address_of_its_own_says_what_can_be_done()
+    public async Task Member_with_a_non_local_address_fails_to_start_and_names_its_server_line()
     {
         CoordinationServerOptions options = Read($"{Limits}clientPort=0\n{Three.Replace("=b:", "=192.0.2.1:", StringComparison.Ordinal)}").Options;
         ServerConfigurationException refusal = await Assert.ThrowsAsync<ServerConfigurationException>(
             () => ServerHost.StartAsync(options, new ServerEnvironment(), TestContext.Current.CancellationToken));
         Assert.Contains("this server (server.2)", refusal.Message, StringComparison.Ordinal);
 
-        // Nothing is held any more.
+        // The failed start must have released the directory and the ports.
         options.Ensemble.Members = null;
         await using ServerHost alone = await ServerHost.StartAsync(options, new ServerEnvironment(), TestContext.Current.CancellationToken);
     }

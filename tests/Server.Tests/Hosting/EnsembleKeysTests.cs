@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Every key by which Apache's ensembles are set up: it works, or it is named as harmless, or it stops the start.</summary>
+/// <summary>Each Apache ensemble setting either works, is ignored with a warning, or prevents the start.</summary>
 public sealed class EnsembleKeysTests
 {
     private const string Works =
@@ -34,7 +34,7 @@ public sealed class EnsembleKeysTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void A_key_works_or_is_named(string verdict, string line)
+    public void Key_is_applied_warned_about_or_refused(string verdict, string line)
     {
         string key = line.Split('=')[0];
         if (verdict == nameof(Refused))
@@ -52,7 +52,7 @@ public sealed class EnsembleKeysTests
     }
 
     [Fact]
-    public void What_is_set_reaches_the_options()
+    public void Ensemble_settings_are_applied_to_the_options()
     {
         CoordinationServerOptions options = Read(
             "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\nreadonlymode.enabled=true\nleaderServes=no\nsnapshotSizeFactor=0.5\nforceSnapshotSync=true").Options;

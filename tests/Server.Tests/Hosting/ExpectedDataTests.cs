@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A wrong path must not look like an empty database where the operator has said so.</summary>
+/// <summary>With automatic creation disabled, a wrong path must not be treated as an empty database.</summary>
 public sealed class ExpectedDataTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -12,7 +12,7 @@ public sealed class ExpectedDataTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_directory_that_is_missing_is_not_created_when_that_is_switched_off()
+    public async Task Missing_directory_is_not_created_if_creation_is_disabled()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Combine("data"));
         options.CreateDataDirectory = false;
@@ -22,7 +22,7 @@ public sealed class ExpectedDataTests : IDisposable
     }
 
     [Fact]
-    public async Task An_empty_directory_becomes_a_database_only_once_per_permission()
+    public async Task Empty_directory_becomes_a_database_only_with_an_initialize_file_which_is_then_deleted()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.CreateDatabase = false;
@@ -45,11 +45,13 @@ public sealed class ExpectedDataTests : IDisposable
         }
     }
 
-    /// <summary>Apache's servers look beside the log, and their script puts it beside the snapshots.</summary>
+    /// <summary>
+    /// An Apache server looks for the file in the log directory, but Apache's script creates it in the snapshot directory.
+    /// </summary>
     [Theory]
     [InlineData("data")]
     [InlineData("log")]
-    public async Task A_permission_lies_in_either_directory_and_is_used_up_where_it_was_not_needed(string place)
+    public async Task Initialize_file_is_accepted_in_either_directory_and_deleted_even_if_unneeded(string place)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Combine("data"));
         options.DataLogDirectory = _directory.Combine("log");
@@ -67,7 +69,7 @@ public sealed class ExpectedDataTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_start_that_fails_leaves_the_permission_to_the_next_one(bool isMember)
+    public async Task Failed_start_keeps_the_initialize_file(bool isMember)
     {
         if (isMember)
             LinuxOnly.Require();
@@ -89,7 +91,7 @@ public sealed class ExpectedDataTests : IDisposable
         Assert.True(await server.Host.CallAsync(static (replica, _) => replica.Ensemble is null or { IsTrusted: true }));
         Assert.False(File.Exists(permission));
 
-        // Another process that is started by mistake has no say in it.
+        // A second process started by mistake must not consume the file.
         CoordinationServerOptions mistaken = isMember ? MemberOptions(_directory.Path) : TestServer.Options(_directory.Path);
         await File.WriteAllTextAsync(permission, "", TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<DataDirectoryLockedException>(() => TestServer.StartAsync(mistaken));
@@ -99,7 +101,7 @@ public sealed class ExpectedDataTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Snapshots_are_not_taken_for_the_data_when_the_disk_of_the_log_is_lost(bool isMember)
+    public async Task Start_is_refused_if_snapshots_exist_but_the_log_directory_is_lost(bool isMember)
     {
         if (isMember)
             LinuxOnly.Require();
@@ -111,12 +113,12 @@ public sealed class ExpectedDataTests : IDisposable
         Directory.CreateDirectory(data);
         await File.WriteAllTextAsync(_directory.Combine("data/initialize"), "", TestContext.Current.CancellationToken);
 
-        // Nobody has written anything, so there is no log. That is no loss.
+        // Nothing has been written, so the missing log is not a loss.
         for (int start = 1; start <= 2; start++)
             await (await TestServer.StartAsync(options)).DisposeAsync();
         Assert.Empty(Directory.EnumerateFiles(_directory.Combine("log/version-2")));
 
-        // A new disk is mounted. No start may leave there what the next one would take for a log that is merely empty.
+        // Simulates a new, empty disk. A refused start must not create anything that the next start would treat as an empty log.
         Directory.Delete(log, recursive: true);
         Directory.CreateDirectory(log);
         for (int start = 1; start <= 2; start++)
@@ -125,7 +127,7 @@ public sealed class ExpectedDataTests : IDisposable
             Assert.Contains(_directory.Combine("log/version-2"), refusal.Message, StringComparison.Ordinal);
         }
 
-        // What the message advises.
+        // Follow the advice in the message.
         if (isMember)
             Directory.Delete(_directory.Combine("data/version-2"), recursive: true);
         else
@@ -135,13 +137,13 @@ public sealed class ExpectedDataTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_without_data_starts_all_the_same_and_has_no_vote_without_permission()
+    public async Task Member_without_data_starts_but_votes_only_with_an_initialize_file()
     {
         LinuxOnly.Require();
         CoordinationServerOptions options = MemberOptions(_directory.Path);
         options.CreateDatabase = false;
 
-        // What the first start leaves must not look like data to the second.
+        // The second start must not mistake the files of the first for data.
         for (int start = 1; start <= 2; start++)
         {
             await using TestServer server = await TestServer.StartAsync(options);
@@ -157,7 +159,7 @@ public sealed class ExpectedDataTests : IDisposable
         }
     }
 
-    /// <summary>One of three, of which the others are never there.</summary>
+    /// <summary>Options for one member of three. The other two never start.</summary>
     private static CoordinationServerOptions MemberOptions(string directory)
     {
         CoordinationServerOptions options = TestServer.Options(directory);

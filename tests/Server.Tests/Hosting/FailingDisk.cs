@@ -2,18 +2,18 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The physical disk, until a test makes its syncs fail or slow.</summary>
+/// <summary>The physical disk, with hooks that make its operations fail or slow down.</summary>
 internal sealed class FailingDisk : IDisk
 {
     private readonly PhysicalDisk _disk = PhysicalDisk.Instance;
 
-    /// <summary>From now on every sync of data fails, as a broken disk reports it.</summary>
+    /// <summary>Whether every fdatasync fails with an I/O error.</summary>
     public bool FailSyncs { get; set; }
 
-    /// <summary>How long the next sync of data takes beyond what the disk needs, in milliseconds.</summary>
+    /// <summary>Returns the extra delay of each fdatasync, in milliseconds.</summary>
     public Func<int>? Delay { get; set; }
 
-    /// <summary>Hears the name of a call and the path of the file before one is opened or written; what it throws, the call does.</summary>
+    /// <summary>Runs with the call name and the path before a file is opened or written. Throw from it to fail the call.</summary>
     public Action<string, string>? Calling { get; set; }
 
     public IDiskFile Open(string path, DiskOpenMode mode)
@@ -41,7 +41,7 @@ internal sealed class FailingDisk : IDisk
 
     public void SyncDirectory(string path) => _disk.SyncDirectory(path);
 
-    /// <summary>The room reported from now on; null reports what there is.</summary>
+    /// <summary>The free space to report, or null for the real value.</summary>
     public DiskSpace? Room { get; set; }
 
     public DiskSpace Space(string directory) => Room ?? _disk.Space(directory);

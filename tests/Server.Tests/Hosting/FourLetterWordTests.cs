@@ -16,7 +16,7 @@ public sealed partial class FourLetterWordTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task The_words_are_answered_in_Apaches_words(TransportKind transport)
+    internal async Task Commands_respond_in_Apache_format(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await server.ConnectAsync(20_000);
@@ -35,7 +35,7 @@ public sealed partial class FourLetterWordTests : IDisposable
     }
 
     [Fact]
-    public async Task An_address_of_IPv6_is_written_as_Java_writes_it()
+    public async Task IPv6_address_is_formatted_as_in_Java()
     {
         LoopbackPort.RequireIPv6();
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -49,7 +49,7 @@ public sealed partial class FourLetterWordTests : IDisposable
     }
 
     [Fact]
-    public async Task Monitoring_finds_every_number_under_its_usual_name()
+    public async Task Mntr_reports_the_metrics_under_their_Apache_names()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         Dictionary<string, string> values = (await AskAsync(server, "mntr")).TrimEnd('\n').Split('\n')
@@ -67,7 +67,7 @@ public sealed partial class FourLetterWordTests : IDisposable
     }
 
     [Fact]
-    public async Task The_configuration_is_shown_as_it_is_in_force()
+    public async Task Conf_shows_the_effective_configuration()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         string text = await AskAsync(server, "conf");
@@ -79,7 +79,7 @@ public sealed partial class FourLetterWordTests : IDisposable
     }
 
     [Fact]
-    public async Task A_word_that_is_not_allowed_is_refused_in_one_line_and_srvr_always_answers()
+    public async Task Command_outside_the_whitelist_is_refused_but_srvr_is_always_allowed()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string>();
@@ -92,7 +92,7 @@ public sealed partial class FourLetterWordTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_client_that_has_closed_its_sending_side_still_gets_the_answer(TransportKind transport)
+    internal async Task Half_closed_client_still_receives_the_response(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await RawClient.DialAsync(server.Endpoint);

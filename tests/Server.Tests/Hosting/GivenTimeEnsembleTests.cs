@@ -23,7 +23,7 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task Ensemble_elects_fails_over_and_restarts_while_the_clock_stands_still(TransportKind transport)
+    internal async Task Ensemble_elects_fails_over_and_restarts_on_a_frozen_clock(TransportKind transport)
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new() { Configure = (_, options) => options.Transport = transport });
         foreach (bool isKilled in (bool[])[false, true, false, true])
@@ -46,7 +46,7 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
 
     /// <summary>The election must stop waiting for the vote of a member that is reachable and does not answer.</summary>
     [Fact]
-    public async Task Election_ends_without_a_paused_voter_while_the_clock_stands_still()
+    public async Task Election_ends_without_a_paused_voter_on_a_frozen_clock()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new(), servers: 5);
         (EmbeddedMember former, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A server whose time a test moves: nothing happens before, everything at once then.</summary>
+/// <summary>A server on a manual clock: timeouts fire only when the test advances it.</summary>
 public sealed class GivenTimeTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -13,7 +13,7 @@ public sealed class GivenTimeTests
     [Theory]
     [InlineData(1)]
     [InlineData(15)]
-    public async Task Sessions_expire_when_the_clock_is_moved_and_not_before(int steps)
+    public async Task Session_expires_only_when_the_clock_is_advanced_past_its_timeout(int steps)
     {
         FakeTimeProvider time = new();
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = time }, Stop);
@@ -32,7 +32,7 @@ public sealed class GivenTimeTests
     }
 
     [Fact]
-    public async Task A_znode_outlives_its_time_to_live_when_the_clock_is_moved()
+    public async Task Ttl_znode_is_deleted_when_the_clock_is_advanced_past_its_ttl()
     {
         FakeTimeProvider time = new();
         EmbeddedServerOptions options = new()
@@ -55,7 +55,7 @@ public sealed class GivenTimeTests
     }
 
     [Fact]
-    public async Task The_server_stops_though_time_stands_still()
+    public async Task Server_stops_and_restarts_on_a_frozen_clock()
     {
         EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         using RawClient client = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));

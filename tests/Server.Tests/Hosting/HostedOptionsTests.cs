@@ -7,7 +7,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Options of a server without a <c>zoo.cfg</c>: from a section of the configuration or from code, and whether they make it a member.</summary>
+/// <summary>
+/// Server options from a configuration section or from code instead of a <c>zoo.cfg</c>, and whether they make the server a member.
+/// </summary>
 public sealed class HostedOptionsTests : IDisposable
 {
     private const string Three = "server.1=a:2888:3888;2181 server.2=b:2888:3888;127.0.0.1:2182 server:3=c:2888:3888:observer";
@@ -16,7 +18,7 @@ public sealed class HostedOptionsTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void A_section_has_the_keys_of_a_file()
+    public void Section_accepts_the_keys_of_zoo_cfg()
     {
         CoordinationServerOptions options = Read(
             $"{Three} myid=2 TICKTIME=500 initLimit=7 jute:maxbuffer=0x20000 ssl:keyStore:location=/k clientPortAddress=0.0.0.0 reconfigEnabled=True "
@@ -44,7 +46,7 @@ public sealed class HostedOptionsTests : IDisposable
     [InlineData("server.1=a:1:2|b:1:2", "more than one address")]
     [InlineData("myid=-1", "'-1' is not a non-negative integer")]
     [InlineData("authProvider.2=x.Y", "authProvider.2 cannot be used")]
-    public void What_a_section_cannot_say_is_refused_with_its_path(string settings, string expected) =>
+    public void Invalid_section_setting_is_refused_with_its_path(string settings, string expected) =>
         Assert.Contains(expected, Assert.Throws<ServerConfigurationException>(() => Read(settings)).Message, StringComparison.Ordinal);
 
     [Theory]
@@ -54,11 +56,11 @@ public sealed class HostedOptionsTests : IDisposable
     [InlineData("standaloneEnabled=no", "at least one participant")]
     [InlineData("dynamicConfigFile=/d " + Three, "dynamicConfigFile is valid only in a zoo.cfg")]
     [InlineData("myid=1 group.1=1 " + Three, "Server 2 is in no group")]
-    public void What_makes_no_member_is_refused_with_the_reason(string settings, string expected) =>
+    public void Invalid_membership_settings_are_refused_with_the_reason(string settings, string expected) =>
         Assert.Contains(expected, Assert.Throws<ServerConfigurationException>(() => Resolve(Read(settings))).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void A_member_may_have_a_level_of_its_own()
+    public void Member_can_be_configured_as_a_subsection()
     {
         EnsembleOptions ensemble = Read(
             "server:1:host=a server:1:quorumPort=5 server:1:electionPort=6 server:1:role=Observer server:1:clientAddress=c:7 server:2:Host=b").Ensemble;
@@ -75,7 +77,7 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_belongs_to_one_member()
+    public void Member_id_is_read_from_myid_and_must_match_it()
     {
         CoordinationServerOptions options = Read(Three);
         Assert.Contains("'myid' is missing", Assert.Throws<DataDirectoryException>(() => Resolve(options)).Message.Replace(_directory.Path + "/", "", StringComparison.Ordinal), StringComparison.Ordinal);
@@ -89,7 +91,7 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void A_server_runs_alone_without_members_and_with_itself_alone()
+    public void Single_voter_is_standalone_unless_StandaloneEnabled_is_false()
     {
         CoordinationServerOptions options = Read("myid=1 server.1=a:1:2");
         Assert.Contains("only one voter", Assert.Single(Resolve(options)), StringComparison.Ordinal);
@@ -101,12 +103,12 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void A_member_whose_list_got_lost_does_not_start_alone()
+    public void Member_without_a_member_list_does_not_start_as_standalone()
     {
         CoordinationServerOptions options = Read("tickTime=500");
         Assert.Empty(Resolve(options));
 
-        // Apache's images write one for every server.
+        // Apache's container images write a myid file even for a standalone server.
         File.WriteAllText(_directory.Combine("myid"), "1\n");
         Assert.Empty(Resolve(options));
 
@@ -118,7 +120,7 @@ public sealed class HostedOptionsTests : IDisposable
         File.Delete(_directory.Combine("myid"));
         Assert.Contains("delete 'myid', 'ensemble.dynamic' and 'ensemble.dynamic.next' in that directory", Refusal(options), StringComparison.Ordinal);
 
-        // Left on purpose.
+        // Deleting the files leaves the ensemble on purpose.
         File.Delete(_directory.Combine("ensemble.dynamic"));
         Assert.Empty(Resolve(options));
         Assert.Null(options.Ensemble.Members);
@@ -128,7 +130,7 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void The_committed_list_counts_until_it_is_deleted()
+    public void Stored_member_list_overrides_the_options_until_it_is_deleted()
     {
         CoordinationServerOptions options = Read(Three + " myid=1 reconfigEnabled=yes");
         EnsembleFile file = new(PhysicalDisk.Instance, _directory.Path);
@@ -142,13 +144,13 @@ public sealed class HostedOptionsTests : IDisposable
         Assert.Contains(Resolve(options), warning => warning.Contains($"version 100000002), stored in '{file.Path}'", StringComparison.Ordinal));
         Assert.Equal((next.ToString(), 2191, null), (options.Ensemble.Members!.ToString(), options.Port, options.Ensemble.Proposed));
 
-        // One that was removed stays a server, without a vote.
+        // A removed member still starts, but without a vote.
         file.KeepCommitted(next.WithVersion(next.Version + 1));
         options.Ensemble.MyId = 3;
         Assert.Contains(Resolve(options), static warning => warning.Contains("this server (server.3) was removed", StringComparison.Ordinal));
         Assert.Null(options.Ensemble.Members!.Find(3));
 
-        // To begin anew is an order, which the absence of the file is not.
+        // An empty file resets the membership. A missing file does not.
         File.Delete(file.Path);
         Assert.Contains(Resolve(options), static warning => warning.Contains("2 voters", StringComparison.Ordinal));
         Assert.Equal((0, false), (options.Ensemble.Members!.Version, options.Ensemble.HasNoPast));
@@ -161,7 +163,7 @@ public sealed class HostedOptionsTests : IDisposable
         Assert.Equal((next.Version, false), (options.Ensemble.Members!.Version, options.Ensemble.HasNoPast));
     }
 
-    /// <summary>Settings as <c>key=value</c>, separated by blanks.</summary>
+    /// <summary>Reads options from space-separated <c>key=value</c> pairs.</summary>
     private CoordinationServerOptions Read(string settings)
     {
         IConfiguration configuration = new ConfigurationBuilder()

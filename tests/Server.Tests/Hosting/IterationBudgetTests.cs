@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A pipeline of requests that each take long keeps nobody waiting for more than a few of them.</summary>
+/// <summary>A pipeline of slow requests delays other clients by only a few of those requests.</summary>
 public sealed class IterationBudgetTests : IDisposable
 {
     private const int Requests = 200;
@@ -15,7 +15,7 @@ public sealed class IterationBudgetTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_connection_gives_way_when_its_requests_have_taken_their_time()
+    public async Task Connection_yields_when_its_requests_use_up_the_iteration_budget()
     {
         LinuxOnly.Require();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new HastyTime());
@@ -33,7 +33,7 @@ public sealed class IterationBudgetTests : IDisposable
             return 0;
         }
 
-        // The turns wait until the requests are there, so that time, which flies, does not end the session.
+        // Block the loop until the requests have arrived, so that the fast clock does not expire the session.
         using ManualResetEventSlim sent = new();
         Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
         using FrameBuffer pipeline = new();
@@ -51,7 +51,7 @@ public sealed class IterationBudgetTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_that_waited_behind_a_write_give_way_as_well()
+    public async Task Reads_queued_after_a_write_also_yield_at_the_iteration_budget()
     {
         LinuxOnly.Require();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new HastyTime());
@@ -89,7 +89,7 @@ public sealed class IterationBudgetTests : IDisposable
         Assert.InRange(most, 1, 6);
     }
 
-    /// <summary>Whenever somebody looks at the clock some milliseconds have gone by.</summary>
+    /// <summary>A clock that jumps 3 ms ahead each time it is read.</summary>
     private sealed class HastyTime : TimeProvider
     {
         private long _lead;

@@ -2,13 +2,13 @@ using Coordination.Server.Configuration;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The file with the users of SASL.</summary>
+/// <summary>Parsing of the JAAS file that lists the SASL users.</summary>
 public sealed class JaasConfigurationTests
 {
     private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
     [Fact]
-    public void The_users_of_the_section_Server_are_read()
+    public void Users_are_read_from_the_Server_section()
     {
         Dictionary<string, string> users = Users(
             $$"""
@@ -31,7 +31,7 @@ public sealed class JaasConfigurationTests
     [InlineData("# nothing\n")]
     [InlineData("Client { a.b required user_bob=\"secret\"; };")]
     [InlineData("Server { };")]
-    public void Without_a_section_there_is_nobody(string text) => Assert.Empty(Users(text));
+    public void Missing_or_empty_Server_section_has_no_users(string text) => Assert.Empty(Users(text));
 
     [Theory]
     [InlineData("Server", "jaas.conf:1: invalid JAAS file: unexpected end of file")]
@@ -44,7 +44,7 @@ public sealed class JaasConfigurationTests
     [InlineData("Server { " + Module + " required user_bob=\"canary\"; }", "unexpected end of file")]
     [InlineData("Server { " + Module + " required user_bob=\"canary\"", "unexpected end of file")]
     [InlineData("/* canary /", "unterminated comment")]
-    public void What_is_no_such_file_is_refused_without_a_word_of_its_secrets(string text, string expected)
+    public void Invalid_file_is_refused_without_revealing_its_secrets(string text, string expected)
     {
         ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Users(text));
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
@@ -52,7 +52,7 @@ public sealed class JaasConfigurationTests
     }
 
     [Fact]
-    public void A_file_that_is_missing_stops_the_start()
+    public void Missing_file_prevents_the_start()
     {
         var options = new CoordinationServerOptions();
         options.Security.JaasFile = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
@@ -64,7 +64,7 @@ public sealed class JaasConfigurationTests
     [InlineData(false, false, "sessionRequireClientSASLAuth requires authProvider.1")]
     [InlineData(false, true, null)]
     [InlineData(true, false, null)]
-    public void SASL_can_be_demanded_where_it_exists(bool enabled, bool hasUsers, string? expected)
+    public void Requiring_SASL_needs_a_SASL_provider_or_users(bool enabled, bool hasUsers, string? expected)
     {
         var options = new CoordinationServerOptions();
         options.Security.RequireSasl = true;

@@ -5,11 +5,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What the program writes to its standard output.</summary>
+/// <summary>The server's log output on standard output.</summary>
 public sealed class LineLoggersTests
 {
     [Fact]
-    public void A_message_is_one_line_with_time_level_category_and_number()
+    public void Message_is_one_line_with_time_level_category_and_event_id()
     {
         string[] lines = Written(static loggers =>
         {
@@ -25,7 +25,7 @@ public sealed class LineLoggersTests
     }
 
     [Fact]
-    public void What_was_logged_is_written_before_the_end_and_in_order()
+    public void All_messages_are_written_in_order_before_dispose_returns()
     {
         const int Count = 10_000;
         string[] lines = Written(static loggers =>
@@ -41,7 +41,7 @@ public sealed class LineLoggersTests
     }
 
     [Fact]
-    public void The_web_server_s_chatter_is_left_out()
+    public void Informational_messages_from_Kestrel_are_filtered_out()
     {
         string[] lines = Written(static loggers => loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel")
             .Log(LogLevel.Information, new EventId(1), "hello", null, static (text, _) => text));
@@ -49,7 +49,7 @@ public sealed class LineLoggersTests
     }
 
     [Fact]
-    public void An_output_that_nobody_reads_any_more_stops_nobody()
+    public void Broken_pipe_does_not_fail_logging()
     {
         using var loggers = new LineLoggers(new BrokenPipe(), TimeProvider.System);
         ILogger log = loggers.CreateLogger("many");
@@ -57,9 +57,9 @@ public sealed class LineLoggersTests
             log.Log(LogLevel.Information, new EventId(i), "x", null, static (text, _) => text);
     }
 
-    /// <summary>A pipe whose reader has stopped, and lives.</summary>
+    /// <summary>Simulates a pipe whose reader is alive but has stopped reading.</summary>
     [Fact]
-    public async Task An_output_that_takes_nothing_stops_neither_those_who_log_nor_the_end()
+    public async Task Blocked_output_drops_messages_instead_of_blocking_logging_or_dispose()
     {
         const int Count = 50_000;
         using var output = new FullPipe();

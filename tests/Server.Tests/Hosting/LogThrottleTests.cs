@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What strangers can provoke is said, but not as often as they like.</summary>
+/// <summary>Rate limiting of log messages that remote peers can trigger.</summary>
 public sealed class LogThrottleTests
 {
     private readonly FakeTimeProvider _time = new();
@@ -14,7 +14,7 @@ public sealed class LogThrottleTests
     public LogThrottleTests() => _throttle = new LogThrottle(_time, (kind, leftOut) => _summaries.Add((kind, leftOut)));
 
     [Fact]
-    public void Ten_thousand_messages_are_one_and_a_count()
+    public void Ten_thousand_messages_produce_one_line_and_one_summary()
     {
         int said = Enumerable.Range(0, 10_000).Count(_ => _throttle.MaySay("silent"));
         Assert.Equal(1, said);
@@ -25,7 +25,7 @@ public sealed class LogThrottleTests
     }
 
     [Fact]
-    public void A_lone_message_needs_no_summary_and_the_next_interval_starts_anew()
+    public void Single_message_has_no_summary_and_the_next_interval_logs_again()
     {
         Assert.True(_throttle.MaySay("silent"));
         _time.Advance(LogThrottle.Interval);
@@ -34,7 +34,7 @@ public sealed class LogThrottleTests
     }
 
     [Fact]
-    public void Kinds_are_counted_apart_and_may_be_worth_more_than_one_line()
+    public void Each_kind_has_its_own_count_and_limit()
     {
         Assert.True(_throttle.MaySay("silent"));
         Assert.True(_throttle.MaySay("expired", perInterval: 2));
@@ -45,9 +45,9 @@ public sealed class LogThrottleTests
         Assert.Equal([("expired", 1L)], _summaries);
     }
 
-    /// <summary>On a timer's thread nobody would catch it, and the process would end.</summary>
+    /// <summary>An unhandled exception on the timer thread would end the process.</summary>
     [Fact]
-    public void A_logger_that_throws_at_the_summary_harms_nobody()
+    public void Exception_from_the_logger_during_a_summary_is_swallowed()
     {
         int tried = 0;
         LogThrottle throttle = new(_time, (_, _) =>

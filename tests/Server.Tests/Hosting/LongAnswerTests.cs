@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>An answer of many megabytes holds up nobody, and is complete.</summary>
+/// <summary>A four-letter response of many megabytes is complete and does not block other clients.</summary>
 public sealed class LongAnswerTests : IDisposable
 {
     private const int Sessions = 4;
@@ -18,7 +18,7 @@ public sealed class LongAnswerTests : IDisposable
     [Theory]
     [InlineData("wchp", Sessions * WatchesEach * 2)]
     [InlineData("wchc", Sessions * (WatchesEach + 1))]
-    public async Task Others_are_served_while_an_asker_of_every_watch_does_not_read(string word, int lines)
+    public async Task Clients_are_served_while_a_watch_listing_goes_unread(string word, int lines)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "*" };
@@ -41,7 +41,7 @@ public sealed class LongAnswerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_walk_over_watches_survives_their_removal_between_two_slices()
+    public async Task Listing_survives_the_removal_of_watches_between_two_slices()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "*" };
@@ -60,7 +60,7 @@ public sealed class LongAnswerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_mask_that_arrives_in_two_parts_is_waited_for()
+    public async Task Stmk_waits_for_a_mask_that_arrives_in_two_parts()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "stmk", "gtmk" };

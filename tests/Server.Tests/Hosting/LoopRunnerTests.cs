@@ -5,13 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The ways in which a turn, or the time for one, could get lost between two threads.</summary>
+/// <summary>Races in which a loop iteration or a timer could be lost between two threads.</summary>
 public sealed class LoopRunnerTests
 {
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
-    public async Task A_post_at_the_moment_of_release_gets_its_turn(int spin)
+    public async Task Wake_during_the_end_of_an_iteration_runs_another_iteration(int spin)
     {
         LinuxOnly.Require();
         MonotonicClock clock = new(TimeProvider.System);
@@ -25,7 +25,7 @@ public sealed class LoopRunnerTests
 
         bool Turn()
         {
-            // Ownership is given back inside the turn; the other thread posts before the runner learns of it.
+            // The iteration releases ownership, and another thread posts before the runner sees the release.
             if (++turns == 1)
             {
                 Thread poster = new(() => runner.Wake(brief: false));
@@ -42,7 +42,7 @@ public sealed class LoopRunnerTests
     }
 
     [Fact]
-    public async Task A_thread_that_was_held_up_in_a_turn_runs_no_other()
+    public async Task Thread_replaced_during_an_iteration_runs_no_further_iteration()
     {
         LinuxOnly.Require();
         MonotonicClock clock = new(TimeProvider.System);
@@ -75,7 +75,7 @@ public sealed class LoopRunnerTests
     }
 
     [Fact]
-    public async Task What_is_thrown_on_the_polling_thread_is_reported_and_the_thread_goes_on()
+    public async Task Exception_on_the_polling_thread_is_reported_and_the_thread_continues()
     {
         LinuxOnly.Require();
         using PollingThread thread = new(new MonotonicClock(TimeProvider.System));
@@ -93,7 +93,7 @@ public sealed class LoopRunnerTests
     }
 
     [Fact]
-    public void A_timer_that_rings_early_is_wound_up_again()
+    public void Timer_that_fires_early_is_set_again()
     {
         EarlyTime time = new();
         PostingThreadRunner runner = new(new MonotonicClock(time));
@@ -113,7 +113,7 @@ public sealed class LoopRunnerTests
         }
     }
 
-    /// <summary>A clock with one timer, which rings when the test says so.</summary>
+    /// <summary>A clock with one timer, which the test fires manually.</summary>
     private sealed class EarlyTime : TimeProvider, ITimer
     {
         private Action? _ring;

@@ -8,7 +8,7 @@ using Coordination.Server.Tests.Storage;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What a member does with damaged files, on a disk that can lose its power at any moment.</summary>
+/// <summary>How a member handles damaged files, on a disk that can lose power at any moment.</summary>
 public sealed class MemberRepairTests
 {
     private const string Log = "/data/version-2/log.300000001";
@@ -17,7 +17,7 @@ public sealed class MemberRepairTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
 
     [Fact]
-    public void A_damaged_member_has_no_vote_and_keeps_its_files_even_if_somebody_truncates_the_log()
+    public void Damaged_member_keeps_its_files_and_has_no_vote_even_after_its_log_is_truncated()
     {
         SimulatedDisk disk = Damaged();
         byte[] damaged = disk.Get(Log);
@@ -48,7 +48,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void A_member_votes_again_when_its_missing_log_is_back()
+    public void Member_votes_again_when_its_missing_log_is_restored()
     {
         SimulatedDisk disk = Healthy();
         byte[] log = disk.Get(Log);
@@ -109,7 +109,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void The_record_keeps_the_newest_gaps_and_an_unreadable_one_counts_as_none()
+    public void Commit_record_keeps_the_newest_gaps_and_is_treated_as_empty_if_unreadable()
     {
         SimulatedDisk disk = Healthy();
         CommitRecordFile file = new(disk, Options);
@@ -129,7 +129,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Everything_that_a_standalone_server_leaves_is_committed()
+    public void All_transactions_of_a_former_standalone_server_count_as_committed()
     {
         SimulatedDisk disk = Healthy();
         new CommitRecordFile(disk, Options).MarkStandalone();

@@ -13,7 +13,7 @@ public sealed class MemberStoreTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 64, Random = new Random(1) };
 
     [Fact]
-    public void A_new_member_has_an_empty_tree_a_snapshot_of_it_and_no_epoch()
+    public void New_member_has_an_empty_tree_an_initial_snapshot_and_epoch_zero()
     {
         SimulatedDisk disk = new();
         using (var store = MemberStore.Open(disk, Options))
@@ -28,7 +28,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void One_that_may_have_lost_its_disk_has_no_snapshot_before_a_leaders_however_often_it_starts()
+    public void Untrusted_member_has_no_snapshot_across_restarts_until_it_installs_the_leaders()
     {
         SimulatedDisk disk = new();
         StorageOptions options = Options with { TrustsEmpty = false };
@@ -55,7 +55,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void A_member_starts_with_its_whole_log_in_the_tree_and_the_end_of_it_in_memory()
+    public void Recovery_applies_the_whole_log_and_keeps_its_tail_in_memory()
     {
         SimulatedDisk disk = Member(epoch: 3, count: 400);
         using var store = MemberStore.Open(disk, Options);
@@ -84,7 +84,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void Cut_below_the_tree_it_builds_the_tree_anew_and_elsewhere_it_does_not()
+    public void Truncation_rebuilds_the_tree_only_if_required_and_successful()
     {
         SimulatedDisk disk = Member(epoch: 3, count: 40);
         using var store = MemberStore.Open(disk, Options);
@@ -97,7 +97,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void What_was_installed_is_what_the_next_start_finds()
+    public void Installed_snapshot_is_recovered_after_a_power_loss()
     {
         SimulatedDisk disk = Member(epoch: 3, count: 40);
         ulong digest;
@@ -123,7 +123,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void A_power_loss_between_the_entries_of_an_epoch_and_the_epoch_needs_no_hand()
+    public void Power_loss_between_logging_entries_and_saving_their_epoch_is_repaired_automatically()
     {
         SimulatedDisk disk = Member(epoch: 3, count: 5);
         using (var store = MemberStore.Open(disk, Options))
@@ -137,7 +137,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void History_is_read_entry_by_entry_until_nobody_wants_more()
+    public void ReadHistory_stops_when_the_visitor_returns_false()
     {
         SimulatedDisk disk = Member(epoch: 3, count: 40);
         using var store = MemberStore.Open(disk, Options);

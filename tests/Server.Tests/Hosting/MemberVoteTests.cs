@@ -56,7 +56,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Taking_a_rejection_back_restores_the_whole_record()
+    public void Undoing_a_rejection_restores_the_whole_record()
     {
         SimulatedDisk disk = Member(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut);
         disk.Put(Permission, []);
@@ -74,7 +74,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void A_rejected_record_goes_with_its_history_wherever_the_power_fails()
+    public void Rejected_record_is_replaced_together_with_its_history_wherever_the_power_fails()
     {
         bool isDone = false;
         for (int step = 1; !isDone; step++)
@@ -127,7 +127,7 @@ public sealed class MemberVoteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_tree_that_contradicts_a_digest_that_it_matched_votes_only_if_the_loss_is_accepted(bool hadMatched)
+    public void Tree_that_contradicts_a_previously_matched_digest_votes_only_if_the_loss_is_accepted(bool hadMatched)
     {
         SimulatedDisk disk = Member(HistoryTraits.None, hasWrongDigest: true, hadMatched ? Last : Zxid.Zero);
         Assert.Equal(!hadMatched, Start(disk).IsTrusted);
@@ -145,7 +145,7 @@ public sealed class MemberVoteTests
     [InlineData(0u, true)]
     [InlineData(10u, true)]
     [InlineData(11u, false)]
-    public void A_digest_in_the_log_that_the_running_tree_never_matched_costs_no_vote(uint matched, bool votes)
+    public void Logged_digest_that_the_running_tree_never_matched_does_not_cost_the_vote(uint matched, bool votes)
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         using (var store = MemberStore.Open(disk, Options))

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What a crowd of connections has left is collected once they are gone, and only then.</summary>
+/// <summary>Memory is collected after many connections have closed, and only then.</summary>
 /// <remarks>A collection that another test causes would hide a broken trimmer, so these tests run alone.</remarks>
 [Collection(nameof(Alone))]
 public sealed class MemoryTrimmerTests
 {
     [Fact]
-    public async Task Whatever_a_crowd_left_is_collected_after_it_has_gone()
+    public async Task Memory_is_collected_after_many_connections_close()
     {
         FakeTimeProvider time = new();
         long ended = 0;
@@ -33,7 +33,7 @@ public sealed class MemoryTrimmerTests
     }
 
     [Fact]
-    public void A_few_connections_are_not_worth_a_collection()
+    public void Few_closed_connections_do_not_trigger_a_collection()
     {
         long ended = 0;
         MemoryTrimmer memory = new(() => ended, TimeProvider.System);
@@ -42,13 +42,13 @@ public sealed class MemoryTrimmerTests
     }
 
     [Fact]
-    public void A_crowd_that_ended_after_somebody_elses_collection_is_not_forgotten()
+    public void Connections_closed_after_an_unrelated_collection_still_trigger_one()
     {
         long ended = 0;
         MemoryTrimmer memory = new(() => ended, TimeProvider.System);
         bool isDue = false;
 
-        // Another test may have everything collected between the two looks; then nothing is left of this crowd, and the next one counts.
+        // An unrelated full collection between the two checks resets the count, so retry with another batch of connections.
         for (int crowd = 0; crowd < 100 && !isDue; crowd++)
         {
             GC.Collect();

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The meter publishes what docs/metrics.md says, and the figures follow what clients do.</summary>
+/// <summary>The meter publishes the instruments listed in docs/metrics.md, and their values follow client activity.</summary>
 public sealed partial class MeterTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -22,7 +22,7 @@ public sealed partial class MeterTests : IDisposable
     public void The_meter_keeps_its_released_name() => Assert.Equal("Coordination.Server", ServerMetrics.MeterName);
 
     [Fact]
-    public async Task The_instruments_are_those_of_the_documentation_and_count_what_happens()
+    public async Task Instruments_match_the_documentation_and_record_client_activity()
     {
         using OwnMeters meters = new();
         HashSet<string> published = [];
@@ -55,7 +55,7 @@ public sealed partial class MeterTests : IDisposable
         Assert.Equal([1, 2, 3], await client.ReadAsync("/a"));
         disk.Room = new DiskSpace(1 << 20, 1L << 32);
 
-        // Until the room is looked at; the client gives up by itself.
+        // Retry until the server has checked its free space. The client's own timeout bounds the loop.
         while ((await client.CreateAsync("/b", [])).Header.Error != ErrorCode.NotReadOnly)
             await Task.Yield();
 
@@ -86,7 +86,9 @@ public sealed partial class MeterTests : IDisposable
             _sums[instrument.Name] = _sums.GetValueOrDefault(instrument.Name) + value;
     }
 
-    /// <summary>The names of the table; one that begins with a dot takes the place of the end of the first in its row.</summary>
+    /// <summary>
+    /// The instrument names in the table. A name that starts with a dot replaces the last segment of the first name in its row.
+    /// </summary>
     private static IEnumerable<string> Documented()
     {
         DirectoryInfo? directory = new(AppContext.BaseDirectory);

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The commands that look at a data directory which nobody serves: they see everything and touch nothing.</summary>
+/// <summary>The offline commands read a data directory without modifying it.</summary>
 public sealed class OfflineToolsTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -14,7 +14,7 @@ public sealed class OfflineToolsTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_whole_directory_is_verified_file_by_file_and_rebuilt()
+    public async Task Verify_checks_every_file_and_rebuilds_the_tree()
     {
         Result result = await RunAsync("restarted", "verify");
         Assert.Equal(ExitCode.Stopped, result.Code);
@@ -25,7 +25,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_torn_log_is_told_and_left_as_it_is()
+    public async Task Verify_reports_a_torn_log_without_changing_it()
     {
         Result result = await RunAsync("plain", "verify", log => log.AsSpan(0, 1100).ToArray());
         Assert.Equal(ExitCode.Stopped, result.Code);
@@ -34,7 +34,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_changed_end_marker_is_damage_that_a_start_mends()
+    public async Task Verify_reports_a_changed_end_marker_as_damage_that_a_start_repairs()
     {
         Result result = await RunAsync("plain", "verify", static log =>
         {
@@ -47,7 +47,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_log_is_named_with_offset_and_advice()
+    public async Task Verify_reports_a_damaged_log_with_the_offset_and_advice()
     {
         Result result = await RunAsync("plain", "verify", Damaged);
         Assert.Equal(ExitCode.DataRefused, result.Code);
@@ -65,7 +65,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_dump_shows_what_a_start_would_read_in_order()
+    public async Task Dump_lists_the_snapshot_and_transactions_in_recovery_order()
     {
         Result result = await RunAsync("plain", "dump");
         Assert.Equal(ExitCode.Stopped, result.Code);
@@ -82,7 +82,7 @@ public sealed class OfflineToolsTests : IDisposable
     [InlineData("dump", "version-2/log.26")]
     [InlineData("dump", "version-2/snapshot.25")]
     [InlineData("verify", "version-2/snapshot.25")]
-    public async Task With_json_every_line_is_an_object_that_says_what_it_is(string command, string? file)
+    public async Task Json_output_has_one_object_with_a_kind_per_line(string command, string? file)
     {
         Result result = await RunAsync("restarted", command, file: file, option: "--json");
         Assert.Equal(ExitCode.Stopped, result.Code);
@@ -90,7 +90,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_no_data_directory_is_refused_as_a_mistake_of_the_command_line()
+    public async Task Path_that_is_not_server_data_exits_with_the_configuration_error_code()
     {
         Assert.Equal(ExitCode.Configuration, (await RunAsync("plain", "verify", file: "none")).Code);
         Assert.Equal(ExitCode.Configuration, (await RunAsync("plain", "dump", file: "README")).Code);

@@ -6,7 +6,10 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What looks at the disk and at the system keeps no turn, and needs nobody else's thread. Alone, because it takes the pool from all.</summary>
+/// <summary>
+/// Disk and system checks block no loop iteration and need no thread-pool thread. These tests run alone because one exhausts the thread
+/// pool.
+/// </summary>
 [Collection(nameof(Alone))]
 public sealed class OutsideLookTests : IDisposable
 {
@@ -18,7 +21,7 @@ public sealed class OutsideLookTests : IDisposable
     [InlineData("conf", "dataDirSize=")]
     [InlineData("dirs", "datadir_size: ")]
     [InlineData("mntr", "zk_open_file_descriptor_count")]
-    public async Task Clients_are_served_while_a_word_waits_for_a_slow_disk(string word, string expected)
+    public async Task Clients_are_served_while_a_four_letter_command_waits_for_a_slow_disk(string word, string expected)
     {
         using ManualResetEventSlim goesOn = new();
         using ManualResetEventSlim isAsked = new();
@@ -51,7 +54,7 @@ public sealed class OutsideLookTests : IDisposable
     }
 
     [Fact]
-    public async Task All_who_ask_while_a_look_is_under_way_share_the_next_one()
+    public async Task Commands_that_arrive_during_a_disk_check_share_the_next_check()
     {
         const int Askers = 100;
         CancellationToken cancellation = TestContext.Current.CancellationToken;
@@ -95,7 +98,7 @@ public sealed class OutsideLookTests : IDisposable
     }
 
     [Fact]
-    public async Task Writes_come_back_though_no_thread_of_the_pool_is_free()
+    public async Task Writes_resume_after_space_is_freed_even_if_the_thread_pool_is_exhausted()
     {
         FailingDisk disk = new() { Room = new DiskSpace(1L << 20, 1L << 32) };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -105,13 +108,13 @@ public sealed class OutsideLookTests : IDisposable
         bool areBlocked = false;
         bool isBack = false;
 
-        // Never disposed of: what stands in the pool's queue may look at it late.
+        // Not disposed, because queued work items may still use it after the test.
         ManualResetEventSlim release = new();
         ThreadPool.GetMaxThreads(out int workers, out int completions);
         ThreadPool.GetMinThreads(out int least, out _);
         Thread observer = new(() =>
         {
-            // Whatever waits for the pool waits until this thread has seen what it wants to see, or has given up.
+            // Blocks the whole thread pool until this thread has seen the log line or has timed out.
             ThreadPool.SetMaxThreads(least, completions);
             int blocked = 0;
             for (int i = 0; i < least; i++)

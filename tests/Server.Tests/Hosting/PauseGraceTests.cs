@@ -2,13 +2,15 @@ using Coordination.Server.Runtime;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A tick that comes late says that the server stood still; what waited in its sockets is read first, each time.</summary>
+/// <summary>
+/// A late tick means that the server was paused. It then gets a grace period to read its sockets before it expires sessions.
+/// </summary>
 public sealed class PauseGraceTests
 {
     private readonly PauseGrace _grace = new();
 
     [Fact]
-    public void A_tick_on_time_is_given_and_a_late_one_waits_once()
+    public void Punctual_tick_runs_and_a_late_tick_is_deferred_once()
     {
         Assert.Equal(1_000, _grace.Plan(1_000));
         Assert.False(_grace.MayTick(999, 1_000));
@@ -21,9 +23,9 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(5_500, 2_000));
     }
 
-    /// <summary>In the first grace everybody was heard, so that no tick was due for a while.</summary>
+    /// <summary>All clients were heard from during the first grace period, so no tick was due for a while.</summary>
     [Fact]
-    public void Another_standstill_has_a_grace_of_its_own()
+    public void Second_pause_gets_its_own_grace_period()
     {
         _grace.Plan(1_000);
         Assert.False(_grace.MayTick(5_000, 1_000));
@@ -33,7 +35,7 @@ public sealed class PauseGraceTests
     }
 
     [Fact]
-    public void A_standstill_in_a_grace_has_another_one()
+    public void Pause_during_a_grace_period_starts_another_one()
     {
         _grace.Plan(1_000);
         Assert.False(_grace.MayTick(5_000, 1_000));
@@ -43,16 +45,16 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(15_500, 1_000));
     }
 
-    /// <summary>Work that had to wait for the disk: a server that is busy does not stand still.</summary>
+    /// <summary>Such work was waiting for the disk. A busy server is not a paused one.</summary>
     [Fact]
-    public void What_becomes_due_by_the_turn_itself_is_not_late()
+    public void Tick_that_becomes_due_during_an_iteration_is_not_late()
     {
         _grace.Plan(9_000);
         Assert.True(_grace.MayTick(8_000, 1_000));
     }
 
     [Fact]
-    public void Who_is_always_late_has_ticks_all_the_same()
+    public void Server_that_is_always_late_still_ticks()
     {
         long now = 1_000;
         int ticks = 0;

@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A second thread reads ahead of the one that rebuilds the state; nobody can tell from what comes out.</summary>
+/// <summary>A second thread reads ahead of the thread that rebuilds the state, without changing the result.</summary>
 public sealed class ReadAheadTests
 {
     private sealed class Part
@@ -17,7 +17,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void Parts_arrive_in_order_and_few_are_made()
+    public void Parts_arrive_in_order_and_are_reused()
     {
         int made = 0;
         using ReadAhead<Part> ahead = new(() => new Part { Number = ++made }, reader =>
@@ -38,7 +38,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void What_the_reader_throws_comes_behind_the_parts_that_were_whole()
+    public void Reader_exception_is_thrown_after_the_completed_parts()
     {
         using ReadAhead<Part> ahead = new(() => new Part(), reader =>
         {
@@ -50,7 +50,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void A_reader_whose_parts_nobody_takes_is_sent_home()
+    public void Dispose_cancels_a_blocked_reader()
     {
         bool cancelled = false;
         ReadAhead<Part> ahead = new(() => new Part(), reader =>
@@ -76,7 +76,7 @@ public sealed class ReadAheadTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void One_thread_or_two_rebuild_the_same(bool loadAhead, bool replayAhead)
+    public void State_is_the_same_with_and_without_read_ahead(bool loadAhead, bool replayAhead)
     {
         using TempDirectory directory = new();
         StorageOptions options = new() { DataDirectory = directory.Path, PreAllocSizeKiB = 64 };
@@ -96,7 +96,7 @@ public sealed class ReadAheadTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_entry_that_is_no_transaction_is_refused_with_its_place(bool ahead)
+    public void Undecodable_entry_is_refused_with_its_zxid(bool ahead)
     {
         using TempDirectory directory = new();
         StorageOptions options = new() { DataDirectory = directory.Path, PreAllocSizeKiB = 64 };

@@ -7,10 +7,12 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A snapshot without a digest, as servers before 3.6 wrote them, is believed its name only as far as the log does not know better.</summary>
+/// <summary>
+/// The zxid in a snapshot's file name is trusted only if the log agrees with it. Snapshots from before 3.6 have no digest to check.
+/// </summary>
 public sealed class RenamedSnapshotTests : IDisposable
 {
-    /// <summary>The digest block and the seal behind it.</summary>
+    /// <summary>The length of the digest block and the checksum after it.</summary>
     private const int DigestLength = 33;
 
     private readonly TempDirectory _directory = new();
@@ -21,13 +23,13 @@ public sealed class RenamedSnapshotTests : IDisposable
     [InlineData("", true)]
     [InlineData("/c", true)]
     [InlineData("/b", false)]
-    public async Task An_older_snapshot_under_a_newer_name_is_refused_where_it_lacks_what_was_created_before(string deleted, bool isRefused)
+    public async Task Older_snapshot_under_a_newer_name_is_refused_if_it_lacks_a_logged_znode(string deleted, bool isRefused)
     {
         long named = await WriteAsync(deleted);
         Rename(named);
         if (!isRefused)
         {
-            // Whatever was created has been deleted since, so Apache may have written just this.
+            // The created znode was deleted later, so Apache could have written exactly this snapshot.
             await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
             return;
         }
@@ -39,7 +41,7 @@ public sealed class RenamedSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_its_own_name_it_is_where_the_log_goes_on()
+    public async Task Snapshot_without_a_digest_loads_under_its_original_name()
     {
         await WriteAsync("");
         Rename(0);
@@ -52,7 +54,7 @@ public sealed class RenamedSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_newer_snapshot_under_an_older_name_is_refused_where_the_log_does_not_lead_up_to_it(bool hasLog)
+    public async Task Newer_snapshot_under_an_older_name_is_refused_if_the_log_does_not_reach_it(bool hasLog)
     {
         long last = await WriteAsync("");
         string versions = _directory.Combine("version-2");
@@ -62,7 +64,7 @@ public sealed class RenamedSnapshotTests : IDisposable
         File.Delete(Path.Combine(versions, "snapshot.0"));
         if (hasLog)
         {
-            // What the log has after the name is applied to a tree that has it already, as behind a snapshot of Apache's.
+            // Later transactions are replayed onto a tree that already has them, as after an Apache fuzzy snapshot.
             await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
             using RawClient client = await server.ConnectAsync();
             Assert.Equal([3], await client.ReadAsync("/c"));
@@ -78,11 +80,11 @@ public sealed class RenamedSnapshotTests : IDisposable
         File.Move(renamed, taken);
         await using (await TestServer.StartAsync(TestServer.Options(_directory.Path)))
         {
-            // Under its own name it is good.
+            // The snapshot loads under its original name.
         }
     }
 
-    /// <summary>Makes the newest state a snapshot.</summary>
+    /// <summary>Writes a snapshot of the latest state and returns its path.</summary>
     private string Snapshot()
     {
         using StorageEngine engine = StorageEngine.Open(PhysicalDisk.Instance, new StorageOptions { DataDirectory = _directory.Path });
@@ -92,8 +94,8 @@ public sealed class RenamedSnapshotTests : IDisposable
         return Path.Combine(_directory.Combine("version-2"), DataFileName.Snapshot(state.LastZxid));
     }
 
-    /// <summary>A snapshot of the beginning, and a log.</summary>
-    /// <returns>The transaction that created /b.</returns>
+    /// <summary>Writes the initial snapshot and a log.</summary>
+    /// <returns>The zxid that created /b.</returns>
     private async Task<long> WriteAsync(string deleted)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));

@@ -12,7 +12,7 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Without_a_file_it_serves_loopback_with_its_data_in_data()
+    public void Server_without_a_file_listens_on_loopback_and_uses_the_default_data_directory()
     {
         CoordinationServerOptions options = ServerConfiguration.Read(null, [], new Hashtable()).Options;
         Assert.Equal(IPAddress.Loopback, options.ListenAddress);
@@ -23,7 +23,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Only_without_a_file_a_secret_is_made_unless_one_is_named()
+    public void Ensemble_secret_is_generated_only_without_a_file_and_without_a_configured_secret()
     {
         Assert.Equal((Path.Combine("/e", "ensemble.secret"), true), SecretOf(ServerConfiguration.Read(null, ["-DdataDir=/e"], new Hashtable())));
         Assert.Equal(("/s", false), SecretOf(ServerConfiguration.Read(null, ["-Dcoordination.ensembleSecretFile=/s"], new Hashtable())));
@@ -34,7 +34,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void With_a_file_Apaches_defaults_hold()
+    public void Apache_defaults_apply_with_a_file()
     {
         CoordinationServerOptions options = Read("dataDir=/d\n").Options;
         Assert.Equal(IPAddress.IPv6Any, options.ListenAddress);
@@ -47,7 +47,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Of_the_addresses_behind_a_name_one_of_IPv4_is_listened_on()
+    public void IPv4_address_is_preferred_among_resolved_addresses()
     {
         IPAddress first = IPAddress.Parse("192.0.2.1");
         Assert.Equal(first, ClientSettings.Preferred([IPAddress.IPv6Loopback, first, IPAddress.Loopback]));
@@ -55,11 +55,11 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Null(ClientSettings.Preferred([]));
     }
 
-    /// <summary>The second is the name in a change that Apache has not released.</summary>
+    /// <summary>The second key comes from an unreleased Apache change.</summary>
     [Theory]
     [InlineData("coordination.maxEphemeralBytesPerSession")]
     [InlineData("ephemeralNodes.total.byte.limit")]
-    public void The_bound_on_ephemerals_has_two_names(string key)
+    public void Ephemeral_byte_limit_is_accepted_under_both_keys(string key)
     {
         ServerConfiguration configuration = Read($"dataDir=/d\n{key}=2048\n");
         Assert.Equal(2048, configuration.Options.MaxEphemeralBytes);
@@ -67,7 +67,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void The_usual_file_is_understood()
+    public void Typical_file_is_parsed()
     {
         ServerConfiguration configuration = Read("""
             # The number of milliseconds of each tick
@@ -116,7 +116,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("authProvider.1=x.Y", ":2: authProvider.1=x.Y is not allowed; it must be org.apache.zookeeper.server.auth.SASL")]
     [InlineData("sessionRequireClientSASLAuth=true", "sessionRequireClientSASLAuth requires authProvider.1")]
     [InlineData("minSessionTimeout=90000", "zoo.cfg: Invalid server configuration: minSessionTimeout (90000 ms) must not exceed maxSessionTimeout (60000 ms)")]
-    public void A_bad_line_stops_the_start_and_names_file_line_and_range(string line, string expected)
+    public void Invalid_line_prevents_the_start_and_names_the_file_line_and_range(string line, string expected)
     {
         ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Read($"dataDir=/d\n{line}\n"));
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
@@ -127,17 +127,17 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("1d", true)]
     [InlineData("500MS", true)]
     [InlineData("0h", false)]
-    public void The_interval_of_purges_may_have_a_unit(string interval, bool purges) =>
+    public void Purge_interval_accepts_a_unit(string interval, bool purges) =>
         Assert.Equal(purges, Read($"dataDir=/d\nautopurge.purgeInterval={interval}\n").Options.PurgeOldFiles);
 
     [Theory]
     [InlineData("audit.enable=false")]
     [InlineData("sslQuorum=false")]
     [InlineData("skipACL=no")]
-    public void What_is_not_built_may_be_switched_off(string line) => Assert.Empty(Read($"dataDir=/d\n{line}\n").Warnings);
+    public void Disabling_an_optional_feature_causes_no_warning(string line) => Assert.Empty(Read($"dataDir=/d\n{line}\n").Warnings);
 
     [Fact]
-    public void The_command_line_wins_over_the_environment_and_that_over_the_file()
+    public void Command_line_overrides_the_environment_which_overrides_the_file()
     {
         Hashtable environment = new()
         {
@@ -166,7 +166,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [Theory]
     [InlineData("ZOOKEEPER_SERVER_1", "a:2888:3888")]
     [InlineData("ZOOKEEPER_AUTHPROVIDER_7", "x.Y")]
-    public void A_variable_that_asks_for_what_is_not_built_stops_the_start(string name, string value)
+    public void Environment_variable_with_an_unusable_setting_prevents_the_start(string name, string value)
     {
         Hashtable environment = new() { [name] = value };
         ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Read("dataDir=/d\n", null, environment));
@@ -181,17 +181,17 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("ZOOKEEPER_ADMIN_PORT", "tcp://10.0.0.1:8080")]
     [InlineData("ZOOKEEPER_AUDIT_ENABLE", "false")]
     [InlineData("ZOOKEEPER_FLUSHDELAY", "0")]
-    public void A_variable_of_a_container_platform_is_left_alone(string name, string value) =>
+    public void Container_platform_variables_and_default_values_cause_no_warning(string name, string value) =>
         Assert.Empty(Read("dataDir=/d\n", null, new Hashtable { [name] = value }).Warnings);
 
     [Theory]
     [InlineData("ZOOKEEPER_FLUSHDELAY", "20", "this setting has no effect: an fsync is never delayed to fill a batch")]
-    public void A_variable_without_effect_is_named_too(string name, string value, string expected) =>
+    public void Environment_variable_without_effect_causes_a_warning(string name, string value, string expected) =>
         Assert.StartsWith(
             $"environment {name}: {expected}", Assert.Single(Read("dataDir=/d\n", null, new Hashtable { [name] = value }).Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void A_misspelt_definition_on_the_command_line_is_named_and_one_for_the_Java_machine_is_not()
+    public void Misspelled_command_line_property_causes_a_warning_but_a_JVM_property_does_not()
     {
         Hashtable environment = new() { ["JVMFLAGS"] = "-Djava.net.preferIPv4Stack=true" };
         ServerConfiguration configuration = Read("dataDir=/d\n", ["-DtickTme=5", "-DskipACL"], environment);
@@ -200,7 +200,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void The_data_directory_may_be_named_anywhere_and_must_be_named_with_a_file()
+    public void Data_directory_is_required_with_a_file_and_can_come_from_any_source()
     {
         Assert.Equal("/d", Read("zookeeper.dataDir=/d\n").Options.DataDirectory);
         Assert.Equal("/e", Read("tickTime=100\n", ["-DdataDir=/e"]).Options.DataDirectory);
@@ -212,14 +212,14 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("flushDelay=20", "'flushDelay' has no effect: an fsync is never delayed to fill a batch")]
     [InlineData("snapshot.compression.method=gz", "'snapshot.compression.method' has no effect: snapshots are always written uncompressed")]
     [InlineData("zookeeper.nio.numWorkerThreads=8", "'zookeeper.nio.numWorkerThreads' has no effect: this server has no such thread pools")]
-    public void A_key_without_effect_is_named_with_what_is_so_instead(string line, string expected) =>
+    public void Key_without_effect_causes_a_warning_that_states_the_actual_behavior(string line, string expected) =>
         Assert.Contains(expected, Assert.Single(Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("admin.enableServer=false")]
     [InlineData("flushDelay=0")]
     [InlineData("serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory")]
-    public void A_key_without_effect_that_asks_for_what_is_so_anyway_is_no_news(string line) =>
+    public void Key_without_effect_causes_no_warning_if_it_matches_the_actual_behavior(string line) =>
         Assert.Empty(Read($"dataDir=/d\n{line}\n").Warnings);
 
     [Fact]

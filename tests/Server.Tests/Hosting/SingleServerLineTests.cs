@@ -22,7 +22,7 @@ public sealed class SingleServerLineTests : IDisposable
     [InlineData($"{Line};127.0.0.1:15730\nclientPort=15730", "127.0.0.1")]
     [InlineData($"{Line};15730\nclientPortAddress=127.0.0.2", "127.0.0.2")]
     [InlineData($"{Line};15730", null)]
-    public void The_line_supplies_what_the_file_leaves_open(string lines, string? address)
+    public void Server_line_supplies_the_client_address_that_the_file_omits(string lines, string? address)
     {
         ServerConfiguration configuration = Read(lines);
 
@@ -32,7 +32,7 @@ public sealed class SingleServerLineTests : IDisposable
     }
 
     [Fact]
-    public void The_line_can_be_in_the_dynamic_file()
+    public void Server_line_can_be_in_the_dynamic_file()
     {
         File.WriteAllText(_directory.Combine("members"), $"{Line};127.0.0.1:15730");
 
@@ -44,7 +44,7 @@ public sealed class SingleServerLineTests : IDisposable
     [Theory]
     [InlineData("clientPort=2000\nclientPortAddress=127.0.0.1", "127.0.0.1:2000", "clientPort is 2000")]
     [InlineData("clientPortAddress=127.0.0.2", "127.0.0.2:2181", "clientPortAddress is 127.0.0.2")]
-    public void A_line_that_contradicts_the_file_is_ignored_with_a_warning(string settings, string endpoint, string warning)
+    public void Server_line_that_contradicts_the_file_is_ignored_with_a_warning(string settings, string endpoint, string warning)
     {
         ServerConfiguration configuration = Read($"{Line};127.0.0.1:15730\n{settings}");
 

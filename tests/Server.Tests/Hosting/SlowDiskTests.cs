@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A slow disk is told of, with figures an operator can act upon.</summary>
+/// <summary>A slow disk is logged with details that an operator can act on.</summary>
 public sealed class SlowDiskTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -17,7 +17,7 @@ public sealed class SlowDiskTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_slow_sync_is_told_with_what_it_wrote(bool onThread)
+    public async Task Slow_fsync_is_logged_with_its_size(bool onThread)
     {
         FailingDisk disk = new();
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -28,18 +28,18 @@ public sealed class SlowDiskTests : IDisposable
         disk.Delay = () => 50;
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", new byte[1000])).Header.Error);
 
-        // The opening of the session may have been slow as well, on a busy machine.
+        // On a busy machine, the fsync that opened the session may have been slow too.
         string told = Assert.Single(
             server.Log, static line => line.StartsWith("400 ", StringComparison.Ordinal) && BytesOf(line) >= 1000);
         Assert.Contains("for 1 transactions (", told, StringComparison.Ordinal);
         Assert.EndsWith(" bytes), and 0 more bytes are queued. Check the disk", told.TrimEnd(), StringComparison.Ordinal);
     }
 
-    /// <summary>A disk that hangs may never come back, and nothing else says why nobody is answered.</summary>
+    /// <summary>A hanging disk may never recover, and nothing else would explain why clients get no responses.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_sync_that_does_not_end_is_told_while_it_goes_on(bool onThread)
+    public async Task Hanging_fsync_is_logged_while_it_is_in_progress(bool onThread)
     {
         FailingDisk disk = new();
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -59,12 +59,12 @@ public sealed class SlowDiskTests : IDisposable
         Assert.True(isTold, string.Join('\n', server.Log));
     }
 
-    /// <summary>Who syncs in a turn is the one who answers everybody.</summary>
+    /// <summary>With in-place fsync, the thread that hangs is the one that serves all clients.</summary>
     [Theory]
     [InlineData(TransportKind.Polling, false)]
     [InlineData(TransportKind.Polling, true)]
     [InlineData(TransportKind.Streams, false)]
-    internal async Task Reads_are_answered_while_a_sync_hangs(TransportKind transport, bool failsAtLast)
+    internal async Task Reads_are_answered_while_an_fsync_hangs(TransportKind transport, bool failsAtLast)
     {
         using ManualResetEventSlim hangs = new();
         using ManualResetEventSlim answers = new();
@@ -89,7 +89,7 @@ public sealed class SlowDiskTests : IDisposable
             Assert.Equal([1], await other.ReadAsync("/before"));
             Assert.Null(await other.ReadAsync("/first"));
 
-            // The next write is taken, and waits behind the one that hangs.
+            // The next write is accepted and queued after the hanging one.
             await other.SendAsync(OpCode.Create, RawRequests.Create("/second", [3]));
             await Eventually.HoldsAsync(
                 async () => await server.Host.CallAsync(static (replica, _) => replica.Statistics.Outstanding) == 2,
@@ -111,7 +111,7 @@ public sealed class SlowDiskTests : IDisposable
     }
 
     [Fact]
-    public async Task A_sync_within_the_threshold_is_no_news()
+    public async Task Fsync_within_the_threshold_is_not_logged()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SlowSyncThreshold = TimeSpan.FromHours(1);

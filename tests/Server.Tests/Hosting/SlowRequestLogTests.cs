@@ -18,7 +18,7 @@ public sealed class SlowRequestLogTests : IDisposable
     [InlineData(100, 100, true)]
     [InlineData(100, 99, false)]
     [InlineData(0, 5000, false)]
-    public async Task A_request_is_logged_from_the_threshold_on(int threshold, int latency, bool isLogged)
+    public async Task Request_is_logged_if_its_latency_reaches_the_threshold(int threshold, int latency, bool isLogged)
     {
         await using TestServer server = await StartAsync(threshold);
         using RawClient client = await server.ConnectAsync();

@@ -5,9 +5,9 @@ namespace Coordination.Server.Tests.Hosting;
 
 public sealed class SnapshotPipelineTests
 {
-    /// <summary>What a member finds on its disk may yet be taken back, also if it rests first, because the disk is nearly full.</summary>
+    /// <summary>A leader may still truncate the history that a member recovered, even if a full disk suspends the member first.</summary>
     [Fact]
-    public void Of_a_tree_that_no_leader_has_confirmed_no_snapshot_is_written_until_one_has()
+    public void Snapshot_is_not_written_until_a_leader_confirms_the_tree()
     {
         ScriptedEnsemble world = new();
         ScriptedMember member = world.Followers[0];

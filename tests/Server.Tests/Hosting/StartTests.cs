@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What a start does about things that should not be there, and when it is called off.</summary>
+/// <summary>How startup handles cancellation, unexpected files and unknown commands.</summary>
 public sealed class StartTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -13,7 +13,7 @@ public sealed class StartTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_start_that_is_given_up_reads_no_further_and_lets_go_of_the_directory()
+    public async Task Canceled_start_stops_reading_and_releases_the_directory()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         await using (TestServer first = await TestServer.StartAsync(options))
@@ -45,7 +45,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_link_in_the_place_of_the_lock_is_not_followed()
+    public async Task Symbolic_link_in_place_of_the_lock_file_is_not_followed()
     {
         string target = _directory.Combine("of-somebody-else");
         await File.WriteAllTextAsync(target, "precious", TestContext.Current.CancellationToken);
@@ -59,7 +59,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_word_that_does_not_exist_is_named_at_the_start()
+    public async Task Unknown_command_in_the_whitelist_is_logged_at_startup()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "ruok", "rouk", "status", "*" };

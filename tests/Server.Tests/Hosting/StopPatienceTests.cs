@@ -3,11 +3,11 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>An orderly stop lets clients take their replies, for so long and no longer.</summary>
+/// <summary>A graceful stop gives clients a limited time to read their replies.</summary>
 public sealed class StopPatienceTests
 {
     [Fact]
-    public async Task A_client_that_does_not_read_holds_a_stop_up_for_its_time_and_no_longer()
+    public async Task Client_that_does_not_read_delays_a_stop_only_until_the_close_timeout()
     {
         using LoopDriver server = new();
         ScriptedConnection deaf = await server.ConnectAsync();

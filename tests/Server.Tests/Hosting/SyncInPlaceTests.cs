@@ -9,12 +9,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>When a thread that syncs in its turn is left behind, and when it must not be.</summary>
+/// <summary>When the watchdog may replace a loop thread that fsyncs in place.</summary>
 public sealed class SyncInPlaceTests
 {
-    /// <summary>Its outboxes still hold the entries: another thread would have them written a second time.</summary>
+    /// <summary>Before the fsync, the outboxes still hold the entries, so a replacement thread would write them twice.</summary>
     [Fact]
-    public void Who_is_held_up_before_his_sync_is_left_behind_only_once_he_is_in_it()
+    public void Blocked_thread_is_replaced_only_after_its_fsync_has_started()
     {
         using ManualResetEventSlim isLeftBehind = new();
         using ServerMetrics metrics = new(meters: null);

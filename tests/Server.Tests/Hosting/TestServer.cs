@@ -11,7 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A server in this process with everything adjustable, and its log at hand.</summary>
+/// <summary>An in-process server with a replaceable disk and clock, and a captured log.</summary>
 internal sealed class TestServer : IAsyncDisposable
 {
     private readonly FakeLoggerProvider _logger = new();
@@ -55,7 +55,7 @@ internal sealed class TestServer : IAsyncDisposable
 
     public Task<RawClient> ConnectAsync(int timeoutMilliseconds = 30_000) => RawClient.ConnectAsync(Endpoint, timeoutMilliseconds);
 
-    /// <summary>A replica that failed during a test fails the test, and says why.</summary>
+    /// <summary>Stops the server, and fails the test with the server's log if the replica faulted unexpectedly.</summary>
     public async ValueTask DisposeAsync()
     {
         bool hasFailed = Host.Faulted.IsCompleted;
@@ -63,11 +63,11 @@ internal sealed class TestServer : IAsyncDisposable
         Assert.False(hasFailed && !ExpectsFault, string.Join('\n', Log));
     }
 
-    /// <summary>The test makes the replica fail.</summary>
+    /// <summary>Whether the test makes the replica fault on purpose.</summary>
     public bool ExpectsFault { get; set; }
 }
 
-/// <summary>The requests the tests send, in short.</summary>
+/// <summary>Shorthands for common requests.</summary>
 internal static class RawRequests
 {
     public static Task<RawReply> CreateAsync(this RawClient client, string path, byte[] data, CreateMode mode = CreateMode.Persistent) =>
@@ -82,7 +82,7 @@ internal static class RawRequests
         return reply.Header.Error == ErrorCode.Ok ? reply.As<GetDataResponse>().Data : null;
     }
 
-    /// <summary>Proves that the server serves: a session of its own, a write and a read.</summary>
+    /// <summary>Asserts that a new session can write and read.</summary>
     public static async Task ServesOthersAsync(this TestServer server)
     {
         using RawClient other = await server.ConnectAsync();

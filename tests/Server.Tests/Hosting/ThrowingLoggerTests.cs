@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The process is the host's: what its own logger throws ends the replica, never the process.</summary>
+/// <summary>An exception from the host's logger stops the replica, but never the host's process.</summary>
 public sealed class ThrowingLoggerTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -57,14 +57,14 @@ public sealed class ThrowingLoggerTests : IDisposable
         }
         catch (SocketException)
         {
-            // Turned away before it was told that it is connected.
+            // The server rejected the connection before the connect completed.
         }
     }
 
     private static Task<ServerHost> StartAsync(CoordinationServerOptions options, ThrowingLogger logger) =>
         ServerHost.StartAsync(options, new ServerEnvironment { Loggers = logger }, TestContext.Current.CancellationToken);
 
-    /// <summary>Takes information, and throws at anything worse.</summary>
+    /// <summary>Throws on warnings and errors.</summary>
     private sealed class ThrowingLogger : ILoggerFactory, ILogger
     {
         public const string Complaint = "the host's logger is broken";

@@ -6,16 +6,18 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Who has a say beside the members that a server starts with.</summary>
+/// <summary>Which other configurations must also agree, besides the member list that a server starts with.</summary>
 public sealed class ConfigurationFilesTests
 {
     private const string Three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";
     private const string Five = Three + "server.4=d:1:2\nserver.5=e:1:2\n";
     private const long First = 0x1_0000_0000;
 
-    /// <summary>The list of an application may be one of long ago, when fewer were a quorum; that of a <c>zoo.cfg</c> counts, as with Apache.</summary>
+    /// <summary>
+    /// An application's member list may be outdated and have a smaller quorum. The list in a <c>zoo.cfg</c> is authoritative, as in Apache.
+    /// </summary>
     [Fact]
-    public void Members_that_the_data_knows_have_their_say_unless_a_file_or_an_order_is_against_it()
+    public void Stored_configuration_must_also_agree_unless_a_zoo_cfg_or_a_reset_overrides_it()
     {
         RecoveredState state = Showing(Five, First + 7);
         EnsembleOptions options = Started(Three, 0);
@@ -30,19 +32,19 @@ public sealed class ConfigurationFilesTests
         Assert.Null(ConfigurationFiles.ProposedOf(Started(Five, First + 7), state));
     }
 
-    /// <summary>Apache's servers may have agreed on them. A server that cannot count them has to start all the same.</summary>
+    /// <summary>Apache servers may have committed such a configuration. This server must still start.</summary>
     [Fact]
-    public void Members_that_cannot_be_counted_have_no_say()
+    public void Stored_configuration_with_too_many_voters_is_ignored()
     {
         string many = string.Concat(Enumerable.Range(1, 300).Select(static id => $"server.{id}=a:{id}:{id + 1000}\n"));
         Assert.Null(ConfigurationFiles.ProposedOf(Started(Three, 0), Showing(many, First + 7)));
     }
 
-    /// <summary>Whether it was removed or never belonged to them.</summary>
+    /// <summary>The server may have been removed, or may never have been a member.</summary>
     [Theory]
     [InlineData(null)]
     [InlineData("zoo.cfg")]
-    public void A_server_that_the_data_does_not_know_as_a_member_helps_nobody_to_a_quorum(string? file)
+    public void Server_missing_from_the_stored_configuration_needs_the_quorum_of_that_configuration(string? file)
     {
         EnsembleOptions options = Started(Three, 0);
         options.ConfigurationFile = file;
@@ -55,16 +57,18 @@ public sealed class ConfigurationFilesTests
     [InlineData(First + 9, First + 7, First + 7)]
     [InlineData((2 * First), First + 7, 2 * First)]
     [InlineData(First + 9, 0, 0)]
-    public void What_was_proposed_counts_if_it_was_logged_or_is_the_first_of_a_leader(long proposed, long shown, long expected)
+    public void Proposed_configuration_counts_if_it_was_logged_or_is_a_leaders_first(long proposed, long shown, long expected)
     {
         EnsembleOptions options = Started(Three, 0);
         options.Proposed = QuorumConfiguration.Parse(Three).WithVersion(proposed);
         Assert.Equal(expected, ConfigurationFiles.ProposedOf(options, shown == 0 ? new RecoveredState() : Showing(Five, shown))?.Version ?? 0);
     }
 
-    /// <summary>By their list it is no member yet. Whatever stands in the <c>zoo.cfg</c> by now, the change is theirs to agree to.</summary>
+    /// <summary>
+    /// The server is not a member of the previous configuration, whose quorum must agree to the change whatever <c>zoo.cfg</c> now lists.
+    /// </summary>
     [Fact]
-    public void A_server_that_is_being_taken_in_goes_by_the_members_whom_the_change_is_to_replace()
+    public void Server_being_added_uses_the_previous_configuration_as_the_committed_one()
     {
         QuorumConfiguration before = QuorumConfiguration.Parse("server.2=b:1:2\nserver.3=c:1:2\n").WithVersion(First + 5);
         QuorumConfiguration next = QuorumConfiguration.Parse(Three).WithVersion(First + 7);
@@ -75,10 +79,10 @@ public sealed class ConfigurationFilesTests
         options.Replaced = before;
         Assert.Same(before, ConfigurationFiles.CommittedOf(options, next));
 
-        // Nor may one that is in neither list help former members to complete the change.
+        // A server that is in neither list must not help former members to complete the change either.
         Assert.Same(before, ConfigurationFiles.CommittedOf(options, before.WithVersion(First + 7)));
 
-        // Without such a change a list is what its operator says.
+        // Without a pending change, the operator's list applies.
         Assert.Same(options.Members, ConfigurationFiles.CommittedOf(options, null));
         options = Started(Five, First + 6);
         options.Replaced = before;

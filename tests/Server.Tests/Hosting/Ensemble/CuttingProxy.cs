@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Carries bytes to a port, and resets each connection when so many of them have passed, wherever in a packet that is.</summary>
+/// <summary>A TCP proxy that resets each connection after a given number of bytes, even in the middle of a packet.</summary>
 internal sealed class CuttingProxy : IAsyncDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -13,8 +13,8 @@ internal sealed class CuttingProxy : IAsyncDisposable
     private readonly Task _accepting;
     private int _cuts;
 
-    /// <param name="target">A port of this machine.</param>
-    /// <param name="limits">After how many bytes the next connection is to be cut.</param>
+    /// <param name="target">The loopback port to forward to.</param>
+    /// <param name="limits">Returns the number of bytes after which the next connection is reset.</param>
     public CuttingProxy(int target, Func<long> limits)
     {
         _target = target;
@@ -67,7 +67,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException)
         {
-            // Nobody is there, or the test is over.
+            // The target is not listening, or the test has ended.
         }
 
         await over.CancelAsync();

@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Members with real loops and links: they establish, replicate, catch up and survive each other.</summary>
+/// <summary>Replication, catch-up and failover between members with real loops and sockets.</summary>
 public sealed class EnsembleTests
 {
     [Theory]
@@ -15,7 +15,7 @@ public sealed class EnsembleTests
     [InlineData(3, SyncStrategy.Thread)]
     [InlineData(3, SyncStrategy.InPlace)]
     [InlineData(3, SyncStrategy.InPlace, TransportKind.Streams)]
-    internal async Task What_is_written_through_one_member_is_read_at_all(int size, SyncStrategy sync, TransportKind? transport = null)
+    internal async Task Write_through_one_member_is_readable_on_all(int size, SyncStrategy sync, TransportKind? transport = null)
     {
         await using TestEnsemble ensemble = new(size) { Sync = sync, Transport = transport ?? TransportDefault.Kind };
         await ensemble.StartAsync();
@@ -38,7 +38,7 @@ public sealed class EnsembleTests
     [InlineData(16 << 10, false)]
     [InlineData(16 << 10, true)]
     [InlineData(16 << 10, true, TransportKind.Streams)]
-    internal async Task A_follower_that_was_away_catches_up(int memory, bool bySnapshot, TransportKind? transport = null)
+    internal async Task Restarted_follower_catches_up(int memory, bool bySnapshot, TransportKind? transport = null)
     {
         await using TestEnsemble ensemble = new(3, _ => new MemoryStore { PrefersSnapshots = bySnapshot })
         {
@@ -62,7 +62,7 @@ public sealed class EnsembleTests
         Assert.Equal(bySnapshot ? 1 : 0, follower.Store.Installed);
         Assert.Equal(!bySnapshot && memory < 1 << 20, leader.Store.HistoriesRead > 0);
 
-        // What was installed is what a start finds.
+        // A restart must recover the installed state.
         await follower.KillAsync();
         await follower.StartAsync();
         await ensemble.AgreeAsync();
@@ -71,7 +71,7 @@ public sealed class EnsembleTests
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task When_the_leader_dies_the_others_go_on_and_it_comes_back_as_a_follower(TransportKind transport)
+    internal async Task Ensemble_fails_over_when_the_leader_dies_and_the_old_leader_rejoins_as_a_follower(TransportKind transport)
     {
         await using TestEnsemble ensemble = new(3) { Transport = transport };
         await ensemble.StartAsync();
@@ -94,7 +94,7 @@ public sealed class EnsembleTests
     }
 
     [Fact]
-    public async Task Links_that_are_cut_anywhere_lose_nothing_that_was_acknowledged()
+    public async Task Links_reset_at_random_offsets_lose_no_acknowledged_write()
     {
         Random chance = new(7);
         bool isHealed = false;
@@ -138,7 +138,7 @@ public sealed class EnsembleTests
     [InlineData(0x16, "sslQuorum")]
     [InlineData(0x5F, "quorum.auth.enableSasl")]
     [InlineData(0x7F, "703 Disconnected")]
-    public async Task Whoever_speaks_otherwise_on_the_quorum_port_is_told_of_and_turned_away(byte first, string said)
+    public async Task Wrong_protocol_on_the_quorum_port_is_logged_and_disconnected(byte first, string said)
     {
         await using TestEnsemble ensemble = new(1);
         await ensemble.StartAsync();
@@ -153,7 +153,7 @@ public sealed class EnsembleTests
     }
 
     [Fact]
-    public async Task Whoever_does_not_say_who_it_is_is_cut_off()
+    public async Task Connection_without_a_greeting_is_closed()
     {
         await using TestEnsemble ensemble = new(1) { Tick = 20 };
         await ensemble.StartAsync();
@@ -172,7 +172,7 @@ public sealed class EnsembleTests
     }
 
     [Fact]
-    public async Task Nobody_is_listened_to_at_length_before_he_has_said_who_he_is()
+    public async Task Oversized_greeting_closes_the_connection()
     {
         await using TestEnsemble ensemble = new(1);
         await ensemble.StartAsync();
@@ -197,7 +197,7 @@ public sealed class EnsembleTests
         }
         catch (SocketException)
         {
-            // Reset.
+            // A reset also ends the connection.
         }
 
         return true;
@@ -234,7 +234,7 @@ public sealed class EnsembleTests
         }
         catch (Exception e) when (e is IOException or SocketException or EndOfStreamException or InvalidOperationException)
         {
-            // Nobody knows what became of it.
+            // The outcome of the write is unknown.
         }
     }
 }

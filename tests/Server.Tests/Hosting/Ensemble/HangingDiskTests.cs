@@ -5,15 +5,15 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
 /// <summary>
-/// One member's disk takes an entry and does not answer. The members sync in their turns, as they do by default, so that it first holds up the
-/// thread that reads all of the member's sockets.
+/// One member's disk hangs during an fsync. The members fsync on their loop thread, as by default, so the hang first blocks the thread that
+/// reads all of that member's sockets.
 /// </summary>
 public sealed class HangingDiskTests
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_disk_that_hangs_holds_up_nobody_but_those_who_write_through_its_server(bool isLeaders)
+    public async Task Hanging_disk_blocks_only_writes_through_its_own_server(bool isLeaders)
     {
         using ManualResetEventSlim hangs = new();
         using ManualResetEventSlim answers = new();
@@ -37,7 +37,7 @@ public sealed class HangingDiskTests
             Assert.True(hangs.Wait(Hang.Limit, TestContext.Current.CancellationToken));
             Assert.Equal([1], await atSlow.ReadAsync("/before"));
 
-            // No tree is ahead of its disk.
+            // A server applies an entry only after it is durable on its own disk.
             Assert.Null(await atSlow.ReadAsync("/meanwhile"));
         }
         finally

@@ -7,7 +7,9 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>A client of one of Apache's servers may prove any number of identities, and all of them come with each of its requests.</summary>
+/// <summary>
+/// A client of an Apache server can authenticate any number of identities, and all of them are forwarded with each request.
+/// </summary>
 public sealed class ManyIdentitiesTests
 {
     private const long Greedy = 0x4D00_0000_0000_0001;
@@ -16,7 +18,7 @@ public sealed class ManyIdentitiesTests
     private static readonly AuthId[] TooMany = [.. Enumerable.Repeat(new AuthId("digest", new string('x', 1_000_000)), 3)];
 
     [Fact]
-    public async Task A_write_with_too_many_fails_and_the_link_stays_for_everybody_else()
+    public async Task Write_with_too_many_identities_fails_without_closing_the_link()
     {
         await using TestEnsemble ensemble = new(2);
         await ensemble.StartAsync();
@@ -56,7 +58,7 @@ public sealed class ManyIdentitiesTests
     }
 
     [Fact]
-    public void Their_end_is_found_however_they_arrive()
+    public void Scanner_finds_the_end_of_the_identities_for_any_chunk_size()
     {
         using FrameBuffer output = new();
         JuteWriter writer = new(output);
@@ -97,7 +99,9 @@ public sealed class ManyIdentitiesTests
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Takes what became of the requests out of what has arrived. The rest of it is pings, and others' transactions.</summary>
+    /// <summary>
+    /// Collects the transactions of the two test sessions and returns the unparsed rest. Pings and other transactions are skipped.
+    /// </summary>
     private static byte[] TakeTransactions(ReadOnlySpan<byte> received, List<Transaction> found)
     {
         while (QuorumPacketReader.TryRead(received, 1 << 20, out QuorumPacketView packet))

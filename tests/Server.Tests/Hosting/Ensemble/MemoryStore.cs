@@ -8,7 +8,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>A member's disk in memory: it survives the member, not the test.</summary>
+/// <summary>An in-memory disk that survives restarts of its member.</summary>
 internal sealed class MemoryStore : ILogStore, IMemberStore
 {
     private readonly Lock _gate = new();
@@ -16,7 +16,7 @@ internal sealed class MemoryStore : ILogStore, IMemberStore
     private byte[]? _snapshot;
     private Zxid _base;
 
-    /// <summary>Whether a snapshot is always taken to be less to read than the log.</summary>
+    /// <summary>Whether learners always get a snapshot instead of the log.</summary>
     public bool PrefersSnapshots { get; init; }
 
     public bool IsSnapshotDue => false;
@@ -25,15 +25,15 @@ internal sealed class MemoryStore : ILogStore, IMemberStore
 
     public int Current { get; private set; }
 
-    /// <summary>Snapshots that took the place of everything.</summary>
+    /// <summary>The number of installed snapshots.</summary>
     public int Installed { get; private set; }
 
-    /// <summary>Histories that were read for learners.</summary>
+    /// <summary>How many times the log was read for a learner.</summary>
     public int HistoriesRead { get; private set; }
 
     public int Truncated { get; private set; }
 
-    /// <summary>Runs before entries become durable; as long as it takes, so long does the disk.</summary>
+    /// <summary>Runs before entries become durable. Block in it to simulate a slow disk.</summary>
     public Action? Flushing { get; set; }
 
     public void AppendAndFlush(LogBatch batch)
@@ -122,7 +122,7 @@ internal sealed class MemoryStore : ILogStore, IMemberStore
         }
     }
 
-    /// <summary>What a start finds.</summary>
+    /// <summary>Rebuilds the state as a restart would.</summary>
     public RecoveredState Recover()
     {
         lock (_gate)

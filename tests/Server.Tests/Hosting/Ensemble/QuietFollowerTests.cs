@@ -7,15 +7,15 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
 /// <summary>
-/// A follower leaves the word that an entry is committed unread while nobody there waits for it. Time stands still, so that it does so for
-/// as long as a test likes; a quorum of two has both members' disks, so that an answer of the leader means that the word has been sent.
+/// A follower defers reading COMMIT packets while none of its clients waits for them. The clock is frozen, so the deferral lasts as long as
+/// the test needs. The quorum needs both members, so a reply from the leader implies that the COMMIT has been sent.
 /// </summary>
 public sealed class QuietFollowerTests
 {
     [Theory]
     [InlineData(SyncStrategy.Thread)]
     [InlineData(SyncStrategy.InPlace)]
-    internal async Task Whoever_reads_is_answered_from_what_lay_unread(SyncStrategy sync)
+    internal async Task Read_on_a_follower_sees_its_deferred_commits(SyncStrategy sync)
     {
         StandingTime time = new();
         await using TestEnsemble ensemble = new(2) { Sync = sync, Time = time, Tick = 20_000, Transport = TransportKind.Polling };
@@ -36,7 +36,7 @@ public sealed class QuietFollowerTests
     }
 
     [Fact]
-    public async Task What_lies_unread_is_read_before_long()
+    public async Task Deferred_commits_are_applied_after_a_few_milliseconds()
     {
         StandingTime time = new();
         await using TestEnsemble ensemble = new(2) { Time = time, Tick = 20_000, Transport = TransportKind.Polling };
@@ -57,7 +57,7 @@ public sealed class QuietFollowerTests
     }
 
     [Fact]
-    public async Task Whoever_waits_for_a_change_is_told_at_once()
+    public async Task Watches_writes_and_syncs_on_a_follower_are_not_deferred()
     {
         StandingTime time = new();
         await using TestEnsemble ensemble = new(2) { Time = time, Tick = 20_000, Transport = TransportKind.Polling };
@@ -67,14 +67,14 @@ public sealed class QuietFollowerTests
         await writer.CreateAsync("/first", [1]);
         await writer.CreateAsync("/second", [1]);
 
-        // The watch is set while the word on the second lies unread.
+        // The watch is set while the second COMMIT is still unread.
         await watcher.CallAsync(OpCode.Exists, new ExistsRequest("/watched", true));
         await writer.CreateAsync("/third", [1]);
         await writer.CreateAsync("/watched", [1]);
         RawReply told = (await watcher.ReadReplyAsync())!;
         Assert.Equal("/watched", told.As<WatcherEvent>().Path);
 
-        // Its own writes, and syncs.
+        // The follower's own writes and syncs are not deferred either.
         await writer.CreateAsync("/fourth", [1]);
         Assert.Equal(ErrorCode.Ok, (await watcher.CreateAsync("/own", [1])).Header.Error);
         await writer.CreateAsync("/fifth", [1]);
@@ -90,7 +90,7 @@ public sealed class QuietFollowerTests
         return (await leader.ConnectAsync(), ensemble.Members.Find(member => member != leader)!);
     }
 
-    /// <summary>Goes on as ever until it is stopped, then only by order.</summary>
+    /// <summary>Follows the system clock until it is stopped, and then advances only manually.</summary>
     private sealed class StandingTime : TimeProvider
     {
         private long _stoppedAt;

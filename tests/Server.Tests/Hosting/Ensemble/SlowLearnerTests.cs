@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>A learner that is brought up to date and then does not read.</summary>
+/// <summary>A learner that synchronizes and then stops reading.</summary>
 public sealed class SlowLearnerTests
 {
     private const int ObserverId = 77;
@@ -14,7 +14,7 @@ public sealed class SlowLearnerTests
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task A_learner_that_does_not_read_is_cut_off_and_holds_up_nobody(TransportKind transport)
+    internal async Task Learner_that_does_not_read_is_disconnected_without_blocking_writes(TransportKind transport)
     {
         await using TestEnsemble ensemble = new(2) { MaxBacklogBytes = 1 << 20, Transport = transport };
         await ensemble.StartAsync();
@@ -40,9 +40,9 @@ public sealed class SlowLearnerTests
     }
 
     [Fact]
-    public async Task An_observer_that_is_slow_to_take_its_snapshot_keeps_no_voter_from_its_own()
+    public async Task Observer_with_a_slow_snapshot_transfer_does_not_delay_a_voters_snapshot()
     {
-        // Here an observer has 80 s before it is too slow by itself.
+        // With this tick, the observer would time out on its own only after 80 s.
         await using TestEnsemble ensemble = new(3, static _ => new MemoryStore { PrefersSnapshots = true }) { MaxHistoryBytes = 100_000, Tick = 2_000 };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.ServesAsync();
@@ -77,7 +77,7 @@ public sealed class SlowLearnerTests
         await SendAsync(socket, (ref JuteWriter writer) => QuorumPacketWriter.Write(ref writer, QuorumPacketType.Ack, epoch.Zxid));
         await ReadAsync(QuorumPacketType.UpToDate);
 
-        // What lies between is a plan, with a snapshot perhaps, which nobody here looks into.
+        // Skips the synchronization packets and any snapshot before the expected packet.
         async Task<QuorumPacket> ReadAsync(QuorumPacketType type)
         {
             byte[] buffer = new byte[4096];

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Members in this process, with real links between learners and leader; their votes are carried in memory.</summary>
+/// <summary>In-process members with real connections between learners and leader. Votes are delivered in memory.</summary>
 internal sealed class TestEnsemble : IAsyncDisposable
 {
     private readonly Dictionary<long, int> _ports = [];
@@ -22,7 +22,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
         }
     }
 
-    /// <summary>One member among others that are not of this process, with real election connections.</summary>
+    /// <summary>Creates one member of an ensemble whose other members run in other processes, with real election connections.</summary>
     public TestEnsemble(QuorumConfiguration configuration, long ours)
     {
         Configuration = configuration;
@@ -31,7 +31,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
         Members.Add(new TestMember(this, ours, new MemoryStore()));
     }
 
-    /// <summary>The configuration, where elections are real.</summary>
+    /// <summary>The configuration if elections use real connections; otherwise null.</summary>
     public QuorumConfiguration? Configuration { get; }
 
     public List<TestMember> Members { get; } = [];
@@ -55,7 +55,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
     public int QuorumPortOf(long sid) => _ports[sid];
 
-    /// <summary>From now on (and its next start) a member reaches another one by another port.</summary>
+    /// <summary>Routes one member's connections to another through a different port, from its next start on.</summary>
     public void Detour(long viewer, long sid, int port) => _detours[(viewer, sid)] = port;
 
     public ZabOptions OptionsOf(long sid) => new()
@@ -80,7 +80,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
             await member.StartAsync();
     }
 
-    /// <summary>Waits until those that are up serve, one of them as leader.</summary>
+    /// <summary>Waits until all running members serve, and returns the leader.</summary>
     public async Task<TestMember> ServesAsync()
     {
         TestMember? leader = null;
@@ -106,7 +106,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Waits until the trees of those that are up are one, and at least at a zxid.</summary>
+    /// <summary>Waits until all running members have the same tree, at or after the given zxid.</summary>
     public async Task AgreeAsync(Zxid atLeast = default)
     {
         List<(Zxid Zxid, ulong Digest)> states = [];

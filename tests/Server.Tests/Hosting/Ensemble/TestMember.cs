@@ -21,7 +21,7 @@ namespace Coordination.Server.Tests.Hosting.Ensemble;
 /// <summary>One member: a real loop, real sockets, and a disk in memory.</summary>
 internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore store) : IAsyncDisposable
 {
-    /// <summary>Milliseconds. A raw client sends no heartbeats, however long a test does something else.</summary>
+    /// <summary>In milliseconds. It is long because a raw client sends no pings.</summary>
     public const int SessionTimeout = 60_000;
 
     private readonly FakeLoggerProvider _logger = new();
@@ -100,7 +100,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
         Endpoint = listener.Endpoint;
     }
 
-    /// <summary>As if the process were killed; what is on disk stays.</summary>
+    /// <summary>Stops the member as if its process were killed. The disk is kept.</summary>
     public async Task KillAsync()
     {
         if (_loop is not { } loop)
@@ -121,7 +121,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
 
     public Task<RawClient> ConnectAsync() => RawClient.ConnectAsync(Endpoint, SessionTimeout);
 
-    /// <summary>Looks at the replica between inputs.</summary>
+    /// <summary>Runs a function on the replica between loop iterations.</summary>
     public async Task<T?> LookAsync<T>(Func<Replica, T> look)
     {
         if (_loop is not { } loop)
@@ -130,7 +130,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
         return await loop.CallAsync((replica, _) => look(replica));
     }
 
-    /// <summary>A notification of another member arrived.</summary>
+    /// <summary>Delivers an election notification from another member.</summary>
     public void Hear(long from, ElectionNotification notification) => _loop?.PostToMember(peer => peer.Receive(from, notification));
 
     public async ValueTask DisposeAsync() => await KillAsync();

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>The words that list every session, asked of a server with many.</summary>
+/// <summary>Four-letter commands that list every session, on a server with many sessions.</summary>
 public sealed class DumpTests
 {
     private const int Slice = 32 << 10;
@@ -16,7 +16,7 @@ public sealed class DumpTests
     [Theory]
     [InlineData("dump", 2)]
     [InlineData("cons", 1)]
-    public void Thousands_of_sessions_are_told_in_slices_between_which_others_are_served(string word, int linesPerSession)
+    public void Thousands_of_sessions_are_listed_in_slices_while_other_clients_are_served(string word, int linesPerSession)
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Sessions).Select(_ => server.Connect())];
@@ -25,7 +25,7 @@ public sealed class DumpTests
         using FrameBuffer ping = new();
         RawClient.WriteFrame(ping, WellKnownXid.Ping, OpCode.Ping, default(EmptyRecord));
 
-        // What connections without a session may live is what an answer may take; it must be done far within it.
+        // The response must complete within the timeout for connections without a session.
         long start = Stopwatch.GetTimestamp();
         asker.Arrive(Encoding.ASCII.GetBytes(word));
         int turns = 0;
@@ -48,17 +48,19 @@ public sealed class DumpTests
             Assert.Contains($":{client.RemoteAddress.Port}", answer, StringComparison.Ordinal);
     }
 
-    /// <summary>A list has a place for every connection, and whoever does not read would hold his own for as long as he may stay.</summary>
+    /// <summary>
+    /// A listing has an element per connection, and a client that does not read would keep its own copy until it times out.
+    /// </summary>
     [Theory]
     [InlineData("cons")]
     [InlineData("stat")]
     [InlineData("dump")]
-    public void Many_who_ask_and_do_not_read_share_a_few_lists(string word)
+    public void Many_clients_that_do_not_read_share_a_few_listings(string word)
     {
         const int Askers = 50;
         using TrafficDriver server = new(new TrafficLimits());
 
-        // So many that no answer fits into one slice.
+        // Enough connections that no response fits into one slice.
         for (int i = 0; i < 2_000; i++)
             server.Dial();
         List<ScriptedConnection> newcomers = [];
@@ -74,7 +76,7 @@ public sealed class DumpTests
             askers.Add(asker);
         }
 
-        // Each list tells of those who had come when it was made.
+        // Each listing contains the connections that existed when it was created, which identifies it.
         HashSet<int> lists = [];
         foreach (ScriptedConnection asker in askers)
         {

@@ -13,7 +13,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>The loop of a server alone, with a disk and without sockets. The test moves the clock; the loop takes it for a machine's.</summary>
+/// <summary>
+/// A standalone server's loop with a real disk and no sockets. The test advances the clock, which the loop treats as the system clock.
+/// </summary>
 internal sealed class LoopDriver : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -52,7 +54,7 @@ internal sealed class LoopDriver : IDisposable
 
     public ReplicaLoop Loop { get; }
 
-    /// <summary>What a client sends that has nothing to say.</summary>
+    /// <summary>An encoded ping frame.</summary>
     public static byte[] Ping()
     {
         using FrameBuffer ping = new();
@@ -60,10 +62,10 @@ internal sealed class LoopDriver : IDisposable
         return ping.WrittenSpan.ToArray();
     }
 
-    /// <summary>A connection that the loop has not heard of.</summary>
+    /// <summary>Creates a connection that the loop has not accepted yet.</summary>
     public ScriptedConnection Dial() => new(++_connections, Loop.Readable, Loop.Writable);
 
-    /// <summary>The only client, with a session.</summary>
+    /// <summary>Connects the loop's only client and opens its session.</summary>
     public async Task<ScriptedConnection> ConnectAsync()
     {
         ScriptedConnection client = Dial();

@@ -4,29 +4,29 @@ using Coordination.Server.Network;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>A connection without a socket: what arrives and how much the peer takes is the test's to say.</summary>
+/// <summary>A connection without a socket. The test controls what arrives and how much the peer reads.</summary>
 internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> readable, Action<ScriptedConnection> writable)
     : ClientConnection(new IPEndPoint(IPAddress.Loopback, 40_000 + number))
 {
     private long _unsent;
     private bool _isWaiting;
 
-    /// <summary>Bytes that the peer still takes at once.</summary>
+    /// <summary>How many more bytes the peer accepts without blocking.</summary>
     public long Window { get; set; } = long.MaxValue / 2;
 
-    /// <summary>What the peer has received, if it is kept.</summary>
+    /// <summary>If set, records the bytes sent to the peer.</summary>
     public MemoryStream? Transcript { get; set; }
 
     public bool IsCut { get; private set; }
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Bytes sent by the peer that nobody has taken.</summary>
+    /// <summary>The number of received bytes that the server has not consumed.</summary>
     public int Untaken => Received.Length;
 
     public override int Unsent => (int)_unsent;
 
-    /// <summary>The peer sends.</summary>
+    /// <summary>Simulates bytes arriving from the peer.</summary>
     public void Arrive(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
@@ -46,7 +46,7 @@ internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> 
         readable(this);
     }
 
-    /// <summary>The peer reads so much.</summary>
+    /// <summary>Simulates the peer reading this many bytes.</summary>
     public void Take(long bytes)
     {
         Window += bytes;
@@ -68,7 +68,7 @@ internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> 
     {
         if (Untaken > 0 && !_isWaiting)
         {
-            // Nothing new since it was looked at.
+            // No new bytes have arrived since the last read.
             _isWaiting = true;
             return false;
         }

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>Turns of a server without threads, sockets, disk or clock: what a turn does, and when, is the test's to say.</summary>
+/// <summary>Runs a server's loop iterations manually, without threads, sockets, a disk or a clock.</summary>
 internal sealed class TrafficDriver : IDisposable
 {
     private readonly FakeLoggerProvider _logger = new();
@@ -55,7 +55,7 @@ internal sealed class TrafficDriver : IDisposable
     /// <summary>Monotonic milliseconds.</summary>
     public long Now { get; set; } = 1_000;
 
-    /// <summary>Whether every turn ends with its log on disk.</summary>
+    /// <summary>Whether the log is persisted at the end of every iteration.</summary>
     public bool AutoPersist { get; set; } = true;
 
     /// <summary>Whether sessions expire.</summary>
@@ -63,7 +63,7 @@ internal sealed class TrafficDriver : IDisposable
 
     public IReadOnlyCollection<string> Log => _logger.Lines();
 
-    /// <summary>Whether another turn has something to do.</summary>
+    /// <summary>Whether the next iteration has work.</summary>
     public bool HasWaiting => _posted.Count > 0 || Replica.HasWaitingAnswers;
 
     public void Dispose()
@@ -72,7 +72,7 @@ internal sealed class TrafficDriver : IDisposable
         _loggers.Dispose();
     }
 
-    /// <summary>A connection that has sent nothing.</summary>
+    /// <summary>Opens a connection without a handshake.</summary>
     public ScriptedConnection Dial()
     {
         ScriptedConnection connection = new(
@@ -84,7 +84,7 @@ internal sealed class TrafficDriver : IDisposable
         return connection;
     }
 
-    /// <summary>A connection with a session.</summary>
+    /// <summary>Opens a connection with a session.</summary>
     public ScriptedConnection Connect(int timeout = 1_000_000)
     {
         ScriptedConnection connection = Dial();
@@ -94,7 +94,7 @@ internal sealed class TrafficDriver : IDisposable
         return connection;
     }
 
-    /// <summary>The first frame of who wants a session.</summary>
+    /// <summary>An encoded request for a new session.</summary>
     public static byte[] Handshake(int timeout)
     {
         using FrameBuffer bytes = new();
@@ -106,8 +106,8 @@ internal sealed class TrafficDriver : IDisposable
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>Turns until nothing waits.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Runs iterations until no work remains.</summary>
+    /// <returns>The number of iterations.</returns>
     public int RunAll()
     {
         int turns = 0;
@@ -120,7 +120,7 @@ internal sealed class TrafficDriver : IDisposable
         return turns;
     }
 
-    /// <summary>Time passes, and what is due is done.</summary>
+    /// <summary>Advances the clock and runs all work that becomes due.</summary>
     public void Advance(long milliseconds)
     {
         Now += milliseconds;
@@ -128,7 +128,7 @@ internal sealed class TrafficDriver : IDisposable
         RunAll();
     }
 
-    /// <summary>One turn: what waits, then what is due, then the outbox.</summary>
+    /// <summary>Runs one iteration: the queued inputs, then the timers, then the outbox.</summary>
     public void Turn()
     {
         List<LoopInput> inputs = _posted;
@@ -148,7 +148,7 @@ internal sealed class TrafficDriver : IDisposable
         CarryOut();
     }
 
-    /// <summary>The disk confirms everything, or up to a transaction.</summary>
+    /// <summary>Reports the log as durable, entirely or up to a zxid.</summary>
     public void Persist(Zxid? upTo = null)
     {
         if (upTo is null)

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
 /// <summary>
-/// What all clients leave unread is looked at between turns, so no turn may make more than a bound, whatever asks for it. And whoever reads
-/// gets everything he has asked for.
+/// Unread output is checked only between iterations, so the output of each iteration must be bounded. A client that keeps reading still
+/// receives all of its responses.
 /// </summary>
 public sealed class TurnOutputTests
 {
@@ -29,7 +29,7 @@ public sealed class TurnOutputTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void No_turn_answers_more_than_the_bound_and_everybody_is_answered(bool behindWrites)
+    public void Output_per_iteration_is_bounded_and_every_request_is_answered(bool behindWrites)
     {
         using TrafficDriver server = new(Limits, Options);
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
@@ -50,12 +50,12 @@ public sealed class TurnOutputTests
         Assert.All(clients, static client => Assert.False(client.IsClosed));
     }
 
-    /// <summary>A few that ask for all that a turn may make, turn after turn, leave nothing to others only once.</summary>
-    /// <param name="budget">What each may take of a turn: one request, or as many as the turn has room for.</param>
+    /// <summary>Clients that fill every iteration's output can delay another client by only one round.</summary>
+    /// <param name="budget">Each connection's budget per iteration: one request, or as many as fit.</param>
     [Theory]
     [InlineData(1)]
     [InlineData(1 << 20)]
-    public void Who_asks_for_little_is_served_soon_however_much_those_before_ask_for(int budget)
+    public void Client_with_one_request_is_served_soon_after_clients_with_many(int budget)
     {
         using TrafficDriver server = new(Limits with { TurnBudget = budget }, Options);
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
@@ -76,7 +76,7 @@ public sealed class TurnOutputTests
     }
 
     [Fact]
-    public void No_turn_applies_transactions_with_more_events_than_the_bound()
+    public void Watch_events_per_iteration_are_bounded()
     {
         const int Changes = 500;
         using TrafficDriver server = new(Limits, Options);
@@ -86,7 +86,7 @@ public sealed class TurnOutputTests
         server.RunAll();
         long before = server.Replica.Statistics.PacketsSent;
 
-        // All of them are committed at once.
+        // Commit all the writes at once.
         ScriptedConnection writer = server.Connect();
         server.AutoPersist = false;
         for (int i = 0; i < Changes; i++)
@@ -100,7 +100,7 @@ public sealed class TurnOutputTests
     }
 
     [Fact]
-    public void A_transaction_with_more_events_than_the_bound_costs_some_their_connection_and_nobody_else_anything()
+    public void Transaction_that_exceeds_the_event_limit_disconnects_only_some_watchers()
     {
         const int Changes = 100;
         const int Event = 100;
@@ -124,13 +124,13 @@ public sealed class TurnOutputTests
         Assert.False(writer.IsClosed);
         Assert.InRange(writer.Transcript.Length, Changes * 70, Changes * 100);
 
-        // What the others see is whole.
+        // The remaining watchers receive every event.
         Assert.All(watchers.Where(static watcher => !watcher.IsClosed), static watcher => Assert.InRange(watcher.Unsent, Changes * Event, 2 * Changes * Event));
     }
 
-    /// <summary>More than one connection may have waiting, asked for in one go by a client that reads all of it.</summary>
+    /// <summary>The client pipelines more response bytes than one connection may have queued, and reads all of them.</summary>
     [Fact]
-    public void A_client_that_reads_is_not_cut_however_much_it_asks_for_behind_its_writes()
+    public void Reading_client_is_not_disconnected_for_large_reads_queued_after_its_writes()
     {
         const int Data = 9_000;
         const int Asked = 6;
@@ -154,9 +154,9 @@ public sealed class TurnOutputTests
         Assert.Equal(0, server.Replica.Statistics.Outstanding);
     }
 
-    /// <summary>The answers will be as large as what the client is just writing.</summary>
+    /// <summary>Each response will be as large as the data that the client is still writing.</summary>
     [Fact]
-    public void Reads_of_what_is_being_written_pile_up_to_a_bound()
+    public void Responses_to_reads_of_an_uncommitted_write_are_buffered_up_to_a_limit()
     {
         const int Data = 900_000;
         TrafficLimits limits = new();

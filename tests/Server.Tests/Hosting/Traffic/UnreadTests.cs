@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>What a client does not read costs so much memory and so much time, and no more; whoever reads is never cut.</summary>
+/// <summary>Unread output is limited in size and time. A client that keeps reading is not disconnected.</summary>
 public sealed class UnreadTests
 {
     private const int Bound = 16 << 10;
@@ -21,14 +21,14 @@ public sealed class UnreadTests
     [Theory]
     [InlineData(OpCode.Ping)]
     [InlineData(OpCode.GetData)]
-    public void A_client_that_asks_and_never_reads_is_read_no_more_and_cut_when_its_time_is_over(OpCode operation)
+    public void Client_that_never_reads_is_paused_and_then_disconnected_after_maxUnreadTime(OpCode operation)
     {
         using TrafficDriver server = new(Limits);
         ScriptedConnection deaf = server.Connect();
         ScriptedConnection other = server.Connect();
         deaf.Window = 0;
 
-        // Ten times the bound of replies, asked for over time, as pings are.
+        // Request ten times the limit in replies, one request at a time, as pings arrive.
         byte[] request = Frame(operation);
         for (int asked = 0; asked < 10 * Bound / 16 && !deaf.IsCut; asked++)
         {
@@ -48,7 +48,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void A_reply_ten_times_the_bound_leaves_at_a_slow_pace_and_nobody_is_cut()
+    public void Slow_reader_of_a_reply_ten_times_the_limit_is_not_disconnected()
     {
         using TrafficDriver server = new(Limits);
         ScriptedConnection slow = server.Connect();
@@ -59,7 +59,7 @@ public sealed class UnreadTests
         server.RunAll();
         Assert.InRange(server.Traffic.UnreadBytes, 10 * Bound, 11 * Bound);
 
-        // The bound in each half minute, and a byte more because each time begins a moment after the last one has ended.
+        // Read slightly more than the limit every 30 s, because each period starts just after the previous one ends.
         for (int taken = 0; taken < 10; taken++)
         {
             Assert.True(slow.IsSending);
@@ -76,11 +76,11 @@ public sealed class UnreadTests
         Assert.False(slow.IsClosed);
     }
 
-    /// <summary>Answers come over several turns, as fast as the server can, and the client has asked for all of them before it reads.</summary>
+    /// <summary>The client sends all requests before it reads, and the server produces the responses over several iterations.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Large_reads_behind_a_write_are_all_answered_to_a_client_that_reads(bool reads)
+    public void Large_reads_queued_after_a_write_are_all_answered_to_a_client_that_reads(bool reads)
     {
         const int Reads = 100;
         using TrafficDriver server = new(Limits with { TurnBudget = 10 * TrafficLimits.RequestCost });
@@ -101,7 +101,7 @@ public sealed class UnreadTests
         Assert.InRange(server.RunAll(), 5, Reads);
         Assert.InRange(server.Traffic.UnreadBytes, Reads * 4 * Bound, Reads * 5 * Bound);
 
-        // An event behind them looks at the output once more.
+        // A watch event after the responses makes the server check the output size again.
         other.Arrive(Frame(OpCode.SetData, new SetDataRequest("/large", [], -1)));
         server.RunAll();
         Assert.False(client.IsClosed);
@@ -113,7 +113,7 @@ public sealed class UnreadTests
         Assert.Equal(0, server.Traffic.UnreadBytes);
     }
 
-    /// <summary>Its pings wait behind what it has not read yet.</summary>
+    /// <summary>The client's pings are not processed while it has unread responses.</summary>
     [Fact]
     public void A_session_lives_as_long_as_its_client_reads()
     {
@@ -138,9 +138,11 @@ public sealed class UnreadTests
         Assert.True(slow.IsClosed || server.Replica.Statistics.SessionsExpired == 1);
     }
 
-    /// <summary>A socket says what was taken in lumps as large as its buffer, which for a slow client are further apart than its timeout.</summary>
+    /// <summary>
+    /// A socket reports progress only in buffer-sized steps. For a slow client, these can be further apart than its session timeout.
+    /// </summary>
     [Fact]
-    public void A_session_lives_as_long_as_its_client_sends_pings_that_nobody_takes()
+    public void Session_stays_alive_while_its_client_sends_pings_that_are_not_yet_processed()
     {
         using TrafficDriver server = new(Limits, new ReplicaOptions { SessionIdSeedMilliseconds = 1, TickMilliseconds = 1 * Seconds });
         server.Ticks = true;
@@ -163,7 +165,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void A_client_that_reads_a_byte_now_and_then_gains_no_time()
+    public void Reading_one_byte_per_second_does_not_extend_maxUnreadTime()
     {
         using TrafficDriver server = new(Limits);
         ScriptedConnection slow = server.Connect();
@@ -182,7 +184,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void Events_beyond_every_bound_cut_at_once()
+    public void Unread_events_over_the_backlog_limit_disconnect_the_client_immediately()
     {
         using TrafficDriver server = new(Limits);
         ScriptedConnection deaf = server.Connect();
@@ -205,7 +207,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void All_together_are_bounded_and_those_that_leave_the_most_go()
+    public void Clients_with_the_most_unread_output_are_disconnected_when_the_total_exceeds_its_limit()
     {
         const int Clients = 100;
         using TrafficDriver server = new(Limits with { MaxTotalUnread = Clients * Bound / 10 });
@@ -216,7 +218,7 @@ public sealed class UnreadTests
         modest.Window = 0;
         modest.Arrive(Frame(OpCode.Ping));
 
-        // Ten times the bound of all, none of them beyond its own.
+        // Together the clients leave ten times the total limit unread, but none exceeds its own limit.
         for (int i = 0; i < Clients; i++)
         {
             for (int sent = 0; sent < Bound / 20; sent++)
@@ -233,7 +235,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void Requests_that_wait_behind_a_write_are_bounded_in_bytes_and_all_answered()
+    public void Requests_queued_after_a_write_are_bounded_in_bytes_and_all_answered()
     {
         const int Each = 100 << 10;
         TrafficLimits limits = new() { MaxWaitingBytes = Each };
@@ -256,7 +258,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void A_connection_gets_its_slice_of_a_turn_and_others_theirs_in_between()
+    public void Connection_is_limited_to_its_budget_per_iteration_so_that_others_are_served()
     {
         TrafficLimits limits = new();
         int slice = limits.TurnBudget / TrafficLimits.RequestCost;

@@ -5,13 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>Clients that wait for this server's disk, which may take long.</summary>
+/// <summary>Clients that wait for a slow disk.</summary>
 public sealed class WaitingClientTests
 {
     private const int Large = 3000;
 
     [Fact]
-    public void Large_writes_count_until_they_are_answered_though_others_are_always_under_way()
+    public void Large_write_releases_its_budget_when_answered_even_while_others_are_in_flight()
     {
         using TrafficDriver server = new(new TrafficLimits { LargeRequest = Large / 2, MaxLargeBytes = 3 * Large });
         ScriptedConnection client = server.Connect();
@@ -26,7 +26,7 @@ public sealed class WaitingClientTests
             server.Persist(server.Replica.LastProcessed.Next);
         }
 
-        // More than there is room for at a time.
+        // Exceed the budget for large requests in flight.
         Write(100);
         Write(101);
         Write(102);
@@ -40,7 +40,7 @@ public sealed class WaitingClientTests
     }
 
     [Fact]
-    public void Who_has_asked_for_a_session_is_not_cut_for_having_none()
+    public void Connection_waiting_for_its_session_is_exempt_from_the_sessionless_timeout()
     {
         TrafficLimits limits = new() { SessionlessTimeout = TimeSpan.FromSeconds(10) };
         using TrafficDriver server = new(limits);
@@ -58,11 +58,11 @@ public sealed class WaitingClientTests
     }
 
     /// <summary>
-    /// While much waits for the disk, large requests are not taken, nor what comes behind them. Nobody who gives a sign of life loses his session
-    /// by that, and who gives none does.
+    /// While the log backlog is large, the server does not consume large requests or anything after them. Clients that send data keep their
+    /// sessions meanwhile, and silent clients lose theirs.
     /// </summary>
     [Fact]
-    public void Who_gives_a_sign_of_life_lives_however_much_waits_for_the_disk()
+    public void Active_clients_keep_their_sessions_while_the_disk_is_backlogged()
     {
         const int Timeout = 4_000;
         ReplicaOptions options = new() { SessionIdSeedMilliseconds = 1, TickMilliseconds = 1_000 };
@@ -100,9 +100,9 @@ public sealed class WaitingClientTests
         Assert.Equal(0, writer.Untaken + second.Untaken);
     }
 
-    /// <summary>A count may walk through the whole tree, and nothing that others have written is applied before it is answered.</summary>
+    /// <summary>A count can traverse the whole tree, and other clients' writes are not applied until it is answered.</summary>
     [Fact]
-    public void Counts_of_whole_subtrees_wait_one_at_a_time_behind_a_write()
+    public void Only_one_descendant_count_at_a_time_is_queued_after_a_write()
     {
         const int Counts = 10;
         using TrafficDriver server = new(new TrafficLimits());
