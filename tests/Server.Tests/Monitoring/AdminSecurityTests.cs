@@ -57,7 +57,7 @@ public sealed class AdminSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task An_identity_needs_every_permission_on_the_root_in_its_own_name()
+    public async Task Identity_needs_its_own_ACL_entry_with_all_permissions_on_the_root()
     {
         await using TestServer server = await TestServer.StartAsync(Options());
         await SetRootAclAsync(server,

@@ -41,12 +41,12 @@ public sealed class AdminServerTests : IDisposable
     [InlineData("admin.portUnification=true", "admin.portUnification requires a certificate")]
     [InlineData("admin.needClientAuth=true", "admin.needClientAuth requires admin.forceHttps")]
     [InlineData("admin.forceHttps=true admin.needClientAuth=true ssl.quorum.keyStore.location=/k.pem", "requires trusted certificates")]
-    public void Protection_that_cannot_be_given_stops_the_start(string settings, string expected) => Assert.Contains(
+    public void Incomplete_HTTPS_settings_prevent_the_start(string settings, string expected) => Assert.Contains(
         expected, Assert.Throws<ServerConfigurationException>(() => Read(["admin.serverPort=0", .. settings.Split(' ')])).Message,
             StringComparison.Ordinal);
 
     [Fact]
-    public void A_file_listens_on_all_interfaces_and_a_hosted_server_on_loopback()
+    public void Default_address_is_all_interfaces_with_a_file_and_loopback_when_hosted()
     {
         (CoordinationServerOptions file, CoordinationServerOptions hosted) = (Read([]).Options, new());
         Assert.Equal((EveryInterface.Address, EveryInterface.Address), (file.Admin.ListenAddress, file.Prometheus.ListenAddress));
@@ -54,7 +54,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_server_without_HTTP_creates_nothing_for_it()
+    public async Task Server_without_HTTP_ports_creates_no_HTTP_host()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         Assert.Null(server.Host.Http);
@@ -139,7 +139,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Mistakes_get_a_reply_that_names_them()
+    public async Task Unknown_command_wrong_method_and_wrong_path_get_distinct_errors()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         HttpReply unknown = await server.Host.GetAsync("/commands/nope");

@@ -15,7 +15,7 @@ public sealed class PrometheusTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_scrape_has_Apaches_types_and_the_same_figures_as_mntr()
+    public async Task Scrape_has_Apaches_metric_types_and_the_same_values_as_mntr()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -40,7 +40,7 @@ public sealed class PrometheusTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_not_measured_is_absent_or_NaN()
+    public async Task Unmeasured_metrics_are_absent_or_NaN()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         Dictionary<string, double> samples = await server.Host.SamplesAsync();
@@ -72,7 +72,7 @@ public sealed class PrometheusTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_count_for_their_own_namespace_also_after_a_reset()
+    public async Task Reads_are_counted_per_namespace_even_after_a_reset()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -88,7 +88,7 @@ public sealed class PrometheusTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_server_reports_the_failure_and_no_old_figures()
+    public async Task Failed_server_reports_the_failure_and_no_stale_metrics()
     {
         FailingDisk disk = new();
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path), disk);
