@@ -15,7 +15,7 @@ public sealed class ArrivalTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task Pings_of_a_client_that_is_not_read_from_are_heard_of_all_the_same(TransportKind transport)
+    internal async Task Pings_are_noticed_while_reading_from_their_connection_is_paused(TransportKind transport)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxRequestSize = 32 << 20;
@@ -26,7 +26,7 @@ public sealed class ArrivalTests : IDisposable
         await client.SendAsync(OpCode.GetData, new GetDataRequest("/large", false));
         await WaitForAsync(static client => client.Connection.Unsent > 0);
 
-        // The first of them finds that nothing is taken any more.
+        // The first ping makes the server pause reading from this connection.
         for (int i = 0; i < 3; i++)
         {
             long before = await AskAsync(static client => client.Connection.Arrivals);

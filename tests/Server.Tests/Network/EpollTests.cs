@@ -12,9 +12,9 @@ public sealed class EpollTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>The system gives a closed descriptor's number to the next file; other tests may take it first, so this asks more than once.</summary>
+    /// <summary>The kernel reuses a closed descriptor for the next file. Another test may take it first, so this test retries.</summary>
     [Fact]
-    public void A_word_that_comes_too_late_goes_into_no_file_that_has_the_number_now()
+    public void Wake_after_dispose_does_not_write_to_a_file_that_reuses_the_descriptor()
     {
         LinuxOnly.Require();
         for (int attempt = 0; attempt < Attempts; attempt++)
@@ -23,7 +23,7 @@ public sealed class EpollTests : IDisposable
             int number = epoll.WakeKey;
             epoll.Dispose();
 
-            // Two descriptors were closed; the system gives the lower number first.
+            // Two descriptors were closed, and the kernel reuses the lower one first.
             SafeFileHandle[] files = [.. Enumerable.Range(0, 2).Select(i => Create($"file{attempt}-{i}"))];
             bool hasNumber = files.Any(file => file.DangerousGetHandle() == number);
             epoll.Wake();

@@ -32,7 +32,7 @@ public sealed class HandshakeTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Bytes_that_come_one_at_a_time_make_the_same_frames(TransportKind transport)
+    internal async Task Frames_are_reassembled_from_single_bytes(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await RawClient.DialAsync(server.Endpoint);
@@ -55,7 +55,7 @@ public sealed class HandshakeTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Requests_sent_behind_the_handshake_without_waiting_are_answered_in_order(TransportKind transport)
+    internal async Task Requests_pipelined_after_the_handshake_are_answered_in_order(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await RawClient.DialAsync(server.Endpoint);
@@ -86,7 +86,7 @@ public sealed class HandshakeTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_session_survives_its_connection_and_the_server(TransportKind transport)
+    internal async Task Session_survives_a_server_restart_and_requires_its_password(TransportKind transport)
     {
         ConnectResponse session;
         await using (TestServer first = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport)))

@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
-/// <summary>What a connection is done with holds no memory, though something is left that the peer may leave for ever.</summary>
+/// <summary>A connection releases the memory of processed data, even if the peer leaves a remainder pending forever.</summary>
 public sealed class HeldMemoryTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -17,7 +17,7 @@ public sealed class HeldMemoryTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task The_end_of_a_large_reply_does_not_hold_the_memory_of_all_of_it(TransportKind transport)
+    internal async Task Unsent_tail_of_a_large_reply_does_not_retain_the_whole_buffer(TransportKind transport)
     {
         // The socket can take its whole send buffer (4 MiB on Linux) and the client's window at once. A quarter of the reply must exceed that.
         const int Large = 32 << 20;
@@ -49,7 +49,7 @@ public sealed class HeldMemoryTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task The_beginning_of_a_request_does_not_hold_the_memory_of_the_large_one_before_it(TransportKind transport)
+    internal async Task Partial_request_does_not_retain_the_buffer_of_the_previous_large_one(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await server.ConnectAsync();

@@ -40,7 +40,7 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_frame_of_exactly_the_limit_is_taken(TransportKind transport)
+    internal async Task Frame_of_exactly_the_maximum_size_is_accepted(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await server.ConnectAsync();
@@ -55,7 +55,7 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Random_bytes_disturb_nobody_else(TransportKind transport)
+    internal async Task Random_bytes_do_not_affect_other_clients(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient witness = await server.ConnectAsync();
@@ -78,7 +78,7 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_half_frame_followed_by_the_end_is_just_an_end(TransportKind transport)
+    internal async Task Partial_frame_followed_by_end_of_stream_closes_only_its_connection(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using (RawClient client = await server.ConnectAsync())
@@ -94,7 +94,7 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Silent_and_dripping_sockets_are_cut_when_their_time_is_over(TransportKind transport)
+    internal async Task Silent_and_trickling_connections_are_closed_at_the_sessionless_timeout(TransportKind transport)
     {
         const int Silent = 50;
         FakeTimeProvider time = new();
@@ -106,7 +106,7 @@ public sealed class HostileInputTests : IDisposable
         using RawClient dripping = await RawClient.DialAsync(server.Endpoint);
         await Eventually.HoldsAsync(async () => await CountAsync() == Silent + 2, Hang.Limit, () => "not all were accepted");
 
-        // A byte for each 50 ms, until 50 ms are left: most of the handshake is still to come.
+        // Send one byte every 50 ms until 50 ms before the timeout. Most of the handshake is still missing.
         byte[] handshake = [0, 0, 0, 45, .. new byte[45]];
         for (int i = 0; i < 11; i++)
         {

@@ -16,9 +16,9 @@ public sealed class LimitTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>Sessions opened and closed at full speed would otherwise be kept for as long as one may live without a session.</summary>
+    /// <summary>Otherwise each short-lived connection would be retained until the sessionless timeout.</summary>
     [Fact]
-    public async Task Nothing_is_kept_of_connections_that_have_gone()
+    public async Task Closed_connections_are_not_retained()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         for (int i = 0; i < 100; i++)
@@ -35,7 +35,7 @@ public sealed class LimitTests : IDisposable
     [InlineData(TransportKind.Streams, 0, 3)]
     [InlineData(TransportKind.Polling, 3, 0)]
     [InlineData(TransportKind.Polling, 0, 3)]
-    internal async Task A_connection_too_many_is_ended_and_room_comes_back(TransportKind transport, int perAddress, int total)
+    internal async Task Connection_over_the_limit_is_rejected_until_another_closes(TransportKind transport, int perAddress, int total)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxConnectionsPerAddress = perAddress;
@@ -45,7 +45,7 @@ public sealed class LimitTests : IDisposable
         using RawClient second = await server.ConnectAsync();
         RawClient third = await server.ConnectAsync();
 
-        // Ten times as many as there is room for.
+        // Try ten times as many connections as the limit allows.
         for (int i = 0; i < 10 * 3; i++)
             Assert.True(await IsTurnedAwayAsync(server));
         Assert.Equal(ErrorCode.Ok, (await first.CreateAsync("/first", [])).Header.Error);
@@ -59,7 +59,7 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task More_requests_than_may_be_outstanding_wait_and_are_all_answered_in_order(TransportKind transport)
+    internal async Task Requests_over_the_outstanding_limit_wait_and_are_answered_in_order(TransportKind transport)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxOutstandingRequests = 4;
@@ -87,7 +87,7 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_client_that_does_not_read_its_events_is_cut_and_only_that_one(TransportKind transport)
+    internal async Task Only_the_client_that_does_not_read_its_events_is_disconnected(TransportKind transport)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxUnreadBytes = 64 << 10;
@@ -112,7 +112,7 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Reads_of_a_client_that_does_not_read_wait_instead_of_piling_up(TransportKind transport)
+    internal async Task Requests_of_a_client_that_does_not_read_are_paused_instead_of_buffering_replies(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient writer = await server.ConnectAsync();
@@ -130,7 +130,7 @@ public sealed class LimitTests : IDisposable
             Assert.Equal(xid, (await slow.ReadReplyAsync())!.Header.Xid);
     }
 
-    /// <summary>The reset may come while the client still connects, or a moment later.</summary>
+    /// <summary>The reset may arrive during the connect or just after it.</summary>
     private static async Task<bool> IsTurnedAwayAsync(TestServer server)
     {
         try
@@ -144,7 +144,7 @@ public sealed class LimitTests : IDisposable
         }
     }
 
-    /// <summary>The handler of the closed connection ends a moment after its socket.</summary>
+    /// <summary>Retries, because a closed connection frees its slot shortly after its socket closes.</summary>
     private static async Task ConnectWhenThereIsRoomAsync(TestServer server)
     {
         long start = Stopwatch.GetTimestamp();

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
-/// <summary>Connections that are closed here while the other side is still sending.</summary>
+/// <summary>Lingering close of connections whose peer is still sending.</summary>
 public sealed class PartingSocketTests : IDisposable
 {
     private readonly PollingThread _thread = new(new MonotonicClock(TimeProvider.System));
@@ -32,7 +32,7 @@ public sealed class PartingSocketTests : IDisposable
     }
 
     [Fact]
-    public async Task The_last_answer_and_the_end_arrive_though_requests_were_not_read()
+    public async Task Last_response_and_end_of_stream_arrive_despite_unread_requests()
     {
         _client.Send(new byte[3000]);
         Part();
@@ -40,7 +40,7 @@ public sealed class PartingSocketTests : IDisposable
         Assert.Equal(3, _client.Receive(answer));
         Assert.Equal(0, _client.Receive(answer));
 
-        // Whoever has not heard of it yet may go on.
+        // A client that has not noticed the close can keep sending without causing a reset.
         Assert.Equal(3000, _client.Send(new byte[3000]));
         Assert.Equal(0, _client.Receive(answer));
         Task ended = End(isPatient: true);
@@ -49,7 +49,7 @@ public sealed class PartingSocketTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_never_ends_his_side_is_not_waited_for_when_nobody_has_the_patience()
+    public async Task Impatient_shutdown_does_not_wait_for_the_peer_to_close()
     {
         Part();
         await End(isPatient: false).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
@@ -58,7 +58,7 @@ public sealed class PartingSocketTests : IDisposable
         Assert.Equal(0, _client.Receive(answer));
     }
 
-    /// <summary>Limits count descriptors, and this one is still there.</summary>
+    /// <summary>Connection limits count descriptors, and a lingering connection still has one.</summary>
     [Fact]
     public async Task A_connection_is_released_when_its_descriptor_is_closed_and_not_before()
     {

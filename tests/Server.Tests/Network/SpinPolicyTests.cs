@@ -9,20 +9,20 @@ public sealed class SpinPolicyTests
     private readonly SpinPolicy _eagerness = new(Patience);
 
     [Fact]
-    public void Nobody_looks_before_anything_has_come() => Assert.False(_eagerness.ShouldSpin);
+    public void New_policy_does_not_spin() => Assert.False(_eagerness.ShouldSpin);
 
     [Theory]
     [InlineData(1, true)]
     [InlineData(2 * Patience, true)]
     [InlineData((2 * Patience) + 1, false)]
-    public void A_short_sleep_speaks_for_looking(long slept, bool expected)
+    public void Spinning_starts_after_a_sleep_of_at_most_twice_the_spin_time(long slept, bool expected)
     {
         _eagerness.RecordSleep(slept);
         Assert.Equal(expected, _eagerness.ShouldSpin);
     }
 
     [Fact]
-    public void Looking_goes_on_while_four_in_five_come_in_time()
+    public void Spinning_continues_while_most_spins_find_work()
     {
         _eagerness.RecordSleep(1);
         for (int round = 0; round < 1_000; round++)
@@ -38,7 +38,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void Who_looks_in_vain_stops_after_a_few_times()
+    public void Spinning_stops_after_a_few_misses()
     {
         for (int i = 0; i < 1_000; i++)
             _eagerness.RecordHit();
@@ -53,7 +53,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void After_a_long_rest_it_takes_some_short_waits_again_but_not_endlessly_many()
+    public void Spinning_resumes_after_a_bounded_number_of_short_waits_following_a_long_idle_period()
     {
         for (int i = 0; i < 100_000; i++)
             _eagerness.RecordSleep(1_000_000);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>An election over real sockets: the machine, the transport, and the loop that a server would have.</summary>
+/// <summary>Runs an election over real sockets, with its state machine, transport and loop.</summary>
 internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
 {
     private readonly Channel<Action> _inputs = Channel.CreateUnbounded<Action>(new() { SingleReader = true });
@@ -18,7 +18,7 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
     private Task _loop = Task.CompletedTask;
     private TaskCompletionSource<ElectionOutcome> _outcome = NewOutcome();
 
-    /// <summary>The loop's own: until it has begun the next election it knows the end of the last one.</summary>
+    /// <summary>Owned by the loop, so the previous election's outcome cannot complete the next election's task.</summary>
     private TaskCompletionSource<ElectionOutcome>? _running;
 
     public ElectingServer(long id, ElectionTransportOptions? options = null)
@@ -32,21 +32,21 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
 
     public int Port { get; private set; }
 
-    /// <summary>Milliseconds for which a better vote is waited for.</summary>
+    /// <summary>How long the election waits for a better vote, in milliseconds.</summary>
     public int FinalWait { get; init; } = 200;
 
     public List<string> Complaints { get; } = [];
 
     public LeaderElection Election => _election!;
 
-    /// <summary>How the running election ends.</summary>
+    /// <summary>The outcome of the current election.</summary>
     public Task<ElectionOutcome> Outcome => _outcome.Task;
 
     public Task ListenAsync(int port = 0) => ListenAsync(new IPEndPoint(IPAddress.Loopback, port));
 
     public async Task ListenAsync(IPEndPoint endpoint) => Port = (await _transport.StartAsync(endpoint, CancellationToken.None)).Port;
 
-    /// <summary>Begins an election, and the loop with the first.</summary>
+    /// <summary>Begins an election. The first call also starts the loop.</summary>
     public void Begin(QuorumConfiguration configuration, Zxid last = default, int epoch = 0)
     {
         _transport.SetConfiguration(configuration);

@@ -4,7 +4,7 @@ using static Coordination.Server.Network.Ensemble.ElectionLinkActionKind;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Which election connection is kept, seen by server 5 of 1 to 9.</summary>
+/// <summary>Which election connections server 5 opens and keeps.</summary>
 public sealed class ElectionLinksTests
 {
     private static readonly HostPort Somewhere = new("10.0.0.1", 3888);
@@ -15,7 +15,7 @@ public sealed class ElectionLinksTests
     [Theory]
     [InlineData(2)]
     [InlineData(8)]
-    public void Something_to_say_opens_one_connection(long server)
+    public void Sending_opens_one_connection_per_server(long server)
     {
         _links.Send(server, Message(1));
         Assert.Equal([Do(Open, server)], Take());
@@ -24,14 +24,14 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Nothing_is_sent_to_oneself()
+    public void Message_to_the_own_id_is_dropped()
     {
         _links.Send(5, Message(1));
         Assert.Empty(Take());
     }
 
     [Fact]
-    public void A_connection_to_a_smaller_number_is_used_and_carries_the_newest_message_once()
+    public void Connection_to_a_lower_id_is_kept_and_carries_the_newest_message_once()
     {
         _links.Send(2, Message(1));
         _links.Send(2, Message(2));
@@ -47,7 +47,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_connection_to_a_larger_number_only_asks_to_be_called_back()
+    public void Connection_to_a_higher_id_only_requests_a_callback()
     {
         _links.Send(8, Message(1));
         Take();
@@ -61,7 +61,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_smaller_number_is_called_back_where_it_says_it_is()
+    public void Lower_id_is_called_back_at_the_address_in_its_greeting()
     {
         _links.Accepted(77, From(2, new HostPort("0.0.0.0", 3888), Somewhere));
         ElectionLinkAction[] actions = Take();
@@ -71,7 +71,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_smaller_number_that_asks_again_gets_a_new_connection_in_place_of_the_old()
+    public void Repeated_callback_request_from_a_lower_id_replaces_the_connection()
     {
         Connect(2, 77);
         _links.Accepted(78, From(2));
@@ -81,20 +81,20 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_larger_number_replaces_its_own_connection()
+    public void New_connection_from_a_higher_id_replaces_its_old_one()
     {
         _links.Accepted(77, From(8));
         Take();
         _links.Accepted(78, From(8));
         Assert.Equal([Do(Close, 8, 77), Do(Use, 8, 78)], Take());
 
-        // The end of the old one is no loss.
+        // Closing the replaced connection does not count as a lost link.
         _links.Lost(8, 77);
         Assert.Empty(Take());
     }
 
     [Fact]
-    public void What_was_said_last_is_said_again_over_a_new_connection_unless_there_is_something_newer()
+    public void New_connection_resends_the_last_message_unless_there_is_a_newer_one()
     {
         Connect(2, 77, Message(1));
         _links.Lost(2, 77);
@@ -111,14 +111,14 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_connection_that_says_it_is_this_server_is_closed()
+    public void Connection_with_this_servers_own_id_is_closed()
     {
         _links.Accepted(77, From(5));
         Assert.Equal([Do(Close, 5, 77)], Take());
     }
 
     [Fact]
-    public void A_server_is_unreachable_when_nobody_answers_and_reachable_when_somebody_does()
+    public void Server_is_unreachable_after_a_failed_connect_and_reachable_when_it_connects()
     {
         _links.Send(2, Message(1));
         Take();
@@ -132,7 +132,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_server_with_a_connection_is_reachable_although_it_cannot_be_called()
+    public void Connected_server_stays_reachable_when_an_outgoing_connect_fails()
     {
         _links.Send(8, Message(1));
         _links.Accepted(77, From(8));
@@ -142,7 +142,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void An_address_told_while_another_is_tried_is_tried_next()
+    public void Address_announced_during_a_connect_attempt_is_tried_next()
     {
         _links.Send(2, Message(1));
         Take();
@@ -159,13 +159,13 @@ public sealed class ElectionLinksTests
     [Theory]
     [InlineData(2)]
     [InlineData(8)]
-    public void Who_cannot_be_reached_is_tried_again_though_there_is_nothing_new_to_say(long server)
+    public void Unreachable_server_is_retried_without_a_new_message(long server)
     {
         _links.Send(server, Message(1));
         _links.OpenFailed(server);
         Take();
 
-        // However much is said meanwhile, it is looked at again once at a time.
+        // Further messages do not schedule a second retry timer.
         _links.Send(server, Message(2));
         _links.OpenFailed(server);
         Assert.Equal([Do(Open, server)], Take());
@@ -185,7 +185,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Who_is_lost_and_cannot_be_reached_is_tried_again_to_hear_the_last_word()
+    public void Lost_server_that_is_unreachable_is_retried_later()
     {
         Connect(2, 77, Message(1));
         _links.Lost(2, 77);
@@ -195,7 +195,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void A_lost_connection_is_opened_again_by_the_larger_number_and_missed_later_by_the_smaller()
+    public void Lost_connection_is_reopened_immediately_by_the_higher_id_and_after_a_delay_by_the_lower()
     {
         Connect(2, 77);
         _links.Lost(2, 77);
@@ -215,7 +215,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Who_ends_every_connection_is_asked_ever_more_rarely_until_it_says_something()
+    public void Reconnects_back_off_until_the_peer_sends_a_message()
     {
         List<long> pauses = [];
         for (int i = 0; i < 12; i++)
@@ -234,7 +234,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Strangers_are_let_in_but_not_without_end()
+    public void Non_members_are_accepted_up_to_a_limit()
     {
         for (int i = 0; i < ElectionLinks.MaxStrangers; i++)
         {
@@ -253,7 +253,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Strangers_that_cannot_be_called_back_take_no_room()
+    public void Non_members_that_cannot_be_called_back_do_not_count_toward_the_limit()
     {
         for (int i = 0; i < 1000; i++)
         {
@@ -265,7 +265,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Observers_without_a_number_get_one_each()
+    public void Anonymous_observers_get_distinct_ids()
     {
         _links.Accepted(1, From(ElectionGreeting.AnonymousObserver, Somewhere));
         _links.Accepted(2, From(ElectionGreeting.AnonymousObserver, Somewhere));

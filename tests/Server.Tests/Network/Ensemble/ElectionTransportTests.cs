@@ -10,13 +10,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Elections over loopback, and what a stranger at the port can do.</summary>
+/// <summary>Elections over loopback, and invalid input on the election port.</summary>
 public sealed class ElectionTransportTests
 {
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public async Task Servers_elect_the_best(int size)
+    public async Task Servers_elect_the_candidate_with_the_highest_zxid(int size)
     {
         await using Servers servers = await Servers.StartAsync(size);
         foreach ((long id, ElectingServer server) in servers.All)
@@ -31,7 +31,7 @@ public sealed class ElectionTransportTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task A_latecomer_joins_whom_the_others_found(long latecomer)
+    public async Task Late_server_joins_the_established_leader(long latecomer)
     {
         await using Servers servers = await Servers.StartAsync(3, missing: latecomer);
         foreach (ElectingServer server in servers.All.Values)
@@ -49,7 +49,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task The_dead_are_not_waited_for()
+    public async Task Election_does_not_wait_for_a_stopped_server()
     {
         await using Servers servers = await Servers.StartAsync(3);
         foreach (ElectingServer server in servers.All.Values)
@@ -65,7 +65,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task The_larger_number_calls_back_where_the_smaller_says_it_is()
+    public async Task Higher_id_calls_back_at_the_address_in_the_greeting()
     {
         await using var server = new ElectingServer(3);
         await server.ListenAsync();
@@ -86,7 +86,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task The_smaller_number_keeps_the_newest_connection_and_says_its_last_word_again()
+    public async Task Lower_id_keeps_the_newest_connection_and_resends_its_last_notification()
     {
         await using var server = new ElectingServer(1);
         await server.ListenAsync();
@@ -102,7 +102,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task A_greeting_may_come_in_pieces_with_messages_behind_it()
+    public async Task Greeting_and_messages_are_parsed_when_they_arrive_in_fragments()
     {
         await using var server = new ElectingServer(1);
         await server.ListenAsync();
@@ -125,7 +125,7 @@ public sealed class ElectionTransportTests
     [InlineData("FF FF FF FF FF FF 00 00 00 00 00 00 00 00 00 09 00 00 00 03 41 3A 31 7F FF FF FF")]
     [InlineData("FF FF FF FF FF FF 00 00 00 00 00 00 00 00 00 09 00 00 00 03 41 3A 31 FF FF FF FF")]
     [InlineData("FF FF FF FF FF FF 00 00 00 00 00 00 00 00 00 03 00 00 00 03 41 3A 31")]
-    public async Task What_is_no_greeting_or_no_message_costs_the_connection_alone(string hex)
+    public async Task Invalid_greeting_or_message_closes_only_its_connection(string hex)
     {
         await using var server = new ElectingServer(3);
         await server.ListenAsync();
@@ -140,7 +140,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task A_message_that_is_no_notification_is_passed_over()
+    public async Task Message_too_short_for_a_notification_is_skipped()
     {
         await using var server = new ElectingServer(1);
         await server.ListenAsync();
@@ -154,7 +154,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task Who_does_not_say_who_it_is_is_closed_in_time()
+    public async Task Connection_with_an_incomplete_greeting_is_closed_after_a_timeout()
     {
         await using var server = new ElectingServer(1);
         await server.ListenAsync();
@@ -167,7 +167,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_tried_again()
+    public async Task Binding_a_port_in_use_is_retried()
     {
         Socket holder = Listener();
         int port = PortOf(holder);
@@ -183,9 +183,9 @@ public sealed class ElectionTransportTests
         await listening.WaitAsync(Hang.Limit);
     }
 
-    /// <summary>A list of members may name every interface for a server, and its address later, with the same port.</summary>
+    /// <summary>A member list may first give a server the wildcard address, and later its real address with the same port.</summary>
     [Fact]
-    public async Task A_port_that_is_bound_on_every_interface_is_bound_at_each_address()
+    public async Task Listening_on_a_specific_address_succeeds_after_binding_the_wildcard()
     {
         await using var server = new ElectingServer(1, new ElectionTransportOptions { MyId = 1, BindAttempts = 1 });
         foreach (IPAddress every in new[] { IPAddress.Any, EveryInterface.Address })
@@ -196,15 +196,17 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task A_port_for_which_there_is_no_socket_cannot_be_bound()
+    public async Task Unsupported_address_family_fails_with_an_IOException()
     {
         await using var server = new ElectingServer(1, new ElectionTransportOptions { MyId = 1, BindAttempts = 1 });
         await Assert.ThrowsAsync<IOException>(() => server.ListenAsync(new UnknownEndPoint()));
     }
 
-    /// <summary>Both ends of a black hole would wait for the system's next attempt, which may be two minutes away when the hole is gone.</summary>
+    /// <summary>
+    /// After a partition that drops packets, both ends would wait for the next TCP retransmission, which can be two minutes away.
+    /// </summary>
     [Fact]
-    public void A_message_that_nobody_confirms_ends_its_connection_in_time()
+    public void Socket_has_a_TCP_user_timeout_equal_to_the_handshake_timeout()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems have no such option.");
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -272,7 +274,7 @@ public sealed class ElectionTransportTests
         }
         catch (SocketException)
         {
-            // Closed with something unread, which resets it.
+            // Closing a socket with unread data resets the connection.
         }
     }
 }

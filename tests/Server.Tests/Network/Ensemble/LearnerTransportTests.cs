@@ -53,7 +53,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
             Assert.Equal(expected, await _events.NextAsync());
         }
 
-        // The place of a closed connection becomes free.
+        // Closing a connection frees its slot.
         ClientConnection first = _events.Connections.First();
         if (_thread is null)
             first.Abort();
@@ -70,7 +70,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
 
     /// <summary>A member list may first give a server the wildcard address, and later its real address with the same port.</summary>
     [Fact]
-    public void A_port_that_is_bound_on_every_interface_is_bound_at_each_address()
+    public void Listening_on_a_specific_address_succeeds_after_binding_the_wildcard()
     {
         LearnerTransport transport = Create(TransportKind.Streams, new());
         foreach (IPAddress every in new[] { IPAddress.Any, EveryInterface.Address })
@@ -81,7 +81,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_port_for_which_there_is_no_socket_cannot_be_bound() =>
+    public void Unsupported_address_family_fails_with_an_IOException() =>
         Assert.Throws<IOException>(() => Create(TransportKind.Streams, new()).Start(new UnknownEndPoint()));
 
     [Fact]

@@ -31,7 +31,7 @@ internal sealed class Servers : IAsyncDisposable
 
     public async Task<ElectingServer> AddAsync(long id)
     {
-        // Elections end when all have voted or are known to be gone, and never by the clock of a busy machine.
+        // Elections end when every server has voted or is unreachable, never by a timeout that a busy machine could trigger.
         var server = new ElectingServer(id) { FinalWait = 600_000 };
         await server.ListenAsync(_ports.GetValueOrDefault(id));
         _ports[id] = server.Port;

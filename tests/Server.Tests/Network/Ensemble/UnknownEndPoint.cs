@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>An address of a family of which the kernel knows nothing, as that of IPv6 may be: not even a socket can be made for it.</summary>
+/// <summary>An address whose family the kernel does not support, as can happen with IPv6. Creating a socket for it fails.</summary>
 internal sealed class UnknownEndPoint() : IPEndPoint(IPAddress.Loopback, 0)
 {
     public override AddressFamily AddressFamily => AddressFamily.AppleTalk;
