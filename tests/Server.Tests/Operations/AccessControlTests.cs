@@ -46,7 +46,7 @@ public sealed class AccessControlTests
     [InlineData("sasl", "bob", false)]
     [InlineData("super", "", false)]
     [InlineData(null, "anyone", false)]
-    public void A_list_is_accepted_by_its_schemes_rules(string? scheme, string? id, bool valid)
+    public void ACL_entry_is_validated_by_the_rules_of_its_scheme(string? scheme, string? id, bool valid)
     {
         TestClient client = _driver.Connect();
         Reply reply = client.Create("/a", acl: [new(Permissions.All, scheme, id)]);
@@ -72,7 +72,7 @@ public sealed class AccessControlTests
         Assert.Equal(covered, AddressRange.Contains(range, address));
 
     [Fact]
-    public void Every_list_of_addresses_is_asked_whichever_was_asked_before()
+    public void Ip_ACL_check_does_not_depend_on_the_previous_check()
     {
         TestClient open = _driver.Connect();
         open.Create("/near", acl: [new(Permissions.Read, "ip", "10.1.0.0/16"), new(Permissions.Write, "ip", "10.2.0.0/16")]).Read<CreateResponse>();
@@ -89,7 +89,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void An_address_rule_lets_in_who_connects_from_there()
+    public void Ip_ACL_admits_only_clients_from_its_range()
     {
         TestClient near = _driver.Connect(address: "10.1.2.3");
         near.Create("/a", acl: [new(Permissions.All, "ip", "10.1.0.0/16")]).Read<CreateResponse>();
@@ -99,7 +99,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void The_scheme_auth_stands_for_the_proved_identities()
+    public void Auth_scheme_expands_to_the_authenticated_identities()
     {
         TestClient bob = _driver.Connect();
         Assert.Equal(new ReplyHeader(1, 0, ErrorCode.Ok), bob.AddDigest("u:p").Header);
@@ -114,7 +114,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Hashes_are_hidden_from_who_may_not_administer()
+    public void Digest_hashes_are_hidden_from_clients_without_admin_permission()
     {
         TestClient bob = _driver.Connect();
         bob.AddDigest("u:p");
@@ -125,7 +125,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Duplicates_go_and_odd_permissions_stay()
+    public void Duplicate_entries_are_removed_and_unknown_permission_bits_are_kept()
     {
         TestClient client = _driver.Connect();
         Acl odd = new((Permissions)(31 | 64), "world", "anyone");
@@ -138,7 +138,7 @@ public sealed class AccessControlTests
     [InlineData("world")]
     [InlineData("sasl")]
     [InlineData(null)]
-    public void Unknown_credentials_end_the_connection(string? scheme)
+    public void Unknown_auth_scheme_closes_the_connection(string? scheme)
     {
         TestClient client = _driver.Connect();
         client.Send(OpCode.Auth, new AuthPacket(0, scheme, [1]), xid: WellKnownXid.Auth);
@@ -147,7 +147,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void The_address_needs_no_credentials_and_a_password_may_lack_its_user()
+    public void Ip_auth_needs_no_credentials_and_digest_auth_needs_no_colon()
     {
         TestClient client = _driver.Connect();
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Auth, new AuthPacket(0, "ip", null)).Error);
@@ -156,7 +156,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Whoever_is_super_passes_every_check()
+    public void Super_identity_passes_every_check()
     {
         Acl[] nobody = [new(Permissions.None, "world", "anyone")];
         Identities somebody = new(AccessRules.Default, IPAddress.Loopback);
@@ -167,7 +167,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Rights_to_create_and_delete_are_those_of_the_parent()
+    public void Create_and_delete_permissions_are_checked_on_the_parent()
     {
         TestClient client = _driver.Connect();
         client.Create("/p", acl: [new(Permissions.Create | Permissions.Read, "world", "anyone")]).Read<CreateResponse>();

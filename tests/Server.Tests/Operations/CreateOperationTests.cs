@@ -25,7 +25,7 @@ public sealed class CreateOperationTests
     }
 
     [Fact]
-    public void A_create_moves_cversion_and_pzxid_of_the_parent_and_nothing_else()
+    public void Create_changes_only_the_parents_cversion_pzxid_and_child_count()
     {
         _client.Made("/p");
         ZnodeStat before = _client.Stat("/p");
@@ -52,7 +52,7 @@ public sealed class CreateOperationTests
         Assert.Equal(0, read.Stat.DataLength);
     }
 
-    // Each case breaks the rule under test and one that is checked later, so that the order shows.
+    // Each case also breaks a rule that is checked later, to test the order of the checks.
     [Theory]
     [InlineData("bad path", 99, false, ErrorCode.BadArguments)]
     [InlineData("/a", 5, false, ErrorCode.Unimplemented)]
@@ -70,7 +70,7 @@ public sealed class CreateOperationTests
     [InlineData("/open", 0, true, ErrorCode.NodeExists)]
     [InlineData("/e/there", 0, true, ErrorCode.NoChildrenForEphemerals)]
     [InlineData("", 0, true, ErrorCode.BadArguments)]
-    public void The_first_broken_rule_is_reported(string path, int mode, bool validAcl, ErrorCode expected)
+    public void Create_reports_the_first_broken_rule(string path, int mode, bool validAcl, ErrorCode expected)
     {
         _client.Made("/open");
         _client.Made("/e", CreateMode.Ephemeral);
@@ -89,7 +89,7 @@ public sealed class CreateOperationTests
     [InlineData(OpCode.CreateContainer, 1, "/c", true)]
     [InlineData(OpCode.CreateContainer, 2, "/c0000000001", true)]
     [InlineData(OpCode.Create2, 4, "/c", false)]
-    public void The_code_and_not_the_flag_makes_a_container(OpCode code, int mode, string path, bool container)
+    public void Opcode_and_not_the_mode_flag_creates_a_container(OpCode code, int mode, string path, bool container)
     {
         _client.Made("/other");
         Reply reply = _client.Call(code, new CreateRequest("/c", [], Acl.Open, (CreateMode)mode));
@@ -127,7 +127,7 @@ public sealed class CreateOperationTests
     }
 
     [Fact]
-    public void An_exhausted_sequence_is_refused_and_was_announced_once()
+    public void Exhausted_sequence_is_refused_after_a_single_warning()
     {
         _client.Made("/s");
         DataTree tree = _driver.Replica.State.Tree;
@@ -177,5 +177,5 @@ public sealed class CreateOperationTests
     [InlineData("/...")]
     [InlineData("/ä")]
     [InlineData("/with space")]
-    public void Unusual_names_are_fine(string path) => Assert.Equal(path, _client.Made(path));
+    public void Unusual_names_are_accepted(string path) => Assert.Equal(path, _client.Made(path));
 }

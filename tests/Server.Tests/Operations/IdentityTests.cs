@@ -6,7 +6,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Operations;
 
-/// <summary>What an operator decides about identities.</summary>
+/// <summary>Server settings for authentication and identities.</summary>
 public sealed class IdentityTests
 {
     private const string Subject = "CN=bob,O=Example";
@@ -14,7 +14,7 @@ public sealed class IdentityTests
     private static readonly Acl[] Closed = [new(Permissions.None, "world", "anyone")];
 
     [Fact]
-    public void The_super_digest_passes_every_check_and_shows_no_name()
+    public void Super_digest_passes_every_check_and_adds_an_unnamed_super_identity()
     {
         ReplicaDriver driver = With(new AccessRules { SuperDigest = "super:0bX78nEegDzJM3ju0iLBEJdWzjg=" });
         driver.Connect().Create("/closed", acl: Closed).Read<CreateResponse>();
@@ -33,7 +33,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void The_super_identity_owns_nothing()
+    public void Auth_ACL_does_not_include_the_super_identity()
     {
         ReplicaDriver driver = With(new AccessRules { SuperDigest = "super:0bX78nEegDzJM3ju0iLBEJdWzjg=" });
         TestClient admin = driver.Connect();
@@ -55,7 +55,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Without_the_scheme_digest_nobody_proves_one_and_no_list_may_name_one()
+    public void Disabled_digest_scheme_is_refused_in_auth_requests_and_ACLs()
     {
         ReplicaDriver driver = With(new AccessRules { HasDigest = false });
         Assert.Equal(ErrorCode.InvalidAcl, driver.Connect().Create("/a", acl: [new(Permissions.All, "digest", "u:h")]).Error);
@@ -65,7 +65,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void SkipACL_opens_every_list_and_still_checks_what_is_stored()
+    public void SkipACL_bypasses_permission_checks_but_still_validates_new_ACLs()
     {
         ReplicaDriver driver = With(new AccessRules { SkipsLists = true });
         TestClient anybody = driver.Connect();
@@ -104,7 +104,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Where_a_scheme_is_demanded_nothing_but_authentication_goes_before_it()
+    public void Client_must_authenticate_first_if_a_scheme_is_required()
     {
         ReplicaDriver driver = With(new AccessRules { RequiredSchemes = ["digest"] });
         TestClient hasty = driver.Connect();
@@ -122,7 +122,7 @@ public sealed class IdentityTests
     [InlineData(8)]
     [InlineData(9)]
     [InlineData(300)]
-    public void Each_of_many_identities_counts(int count)
+    public void Last_of_many_identities_still_grants_access(int count)
     {
         ReplicaDriver driver = With(AccessRules.Default);
         TestClient owner = driver.Connect();
@@ -148,7 +148,7 @@ public sealed class IdentityTests
     [InlineData(OpCode.CloseSession)]
     [InlineData(OpCode.WhoAmI)]
     [InlineData((OpCode)4711)]
-    public void No_request_is_looked_at_before_the_demanded_scheme(OpCode type)
+    public void Every_request_type_is_refused_before_the_required_authentication(OpCode type)
     {
         ReplicaDriver driver = With(new AccessRules { RequiredSchemes = ["digest"] });
         int logged = driver.Log.Count;
@@ -158,14 +158,14 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void The_scheme_ip_is_everybodys()
+    public void Required_ip_scheme_is_satisfied_by_every_client()
     {
         ReplicaDriver driver = With(new AccessRules { RequiredSchemes = ["sasl", "ip"] });
         Assert.Equal(ErrorCode.Ok, driver.Connect().Create("/a").Error);
     }
 
     [Fact]
-    public void An_address_is_shown_as_Java_writes_it()
+    public void IPv6_identity_is_formatted_as_in_Java()
     {
         TestClient client = new ReplicaDriver().Connect(address: "2001:db8::1");
         Assert.Equal(
@@ -173,13 +173,13 @@ public sealed class IdentityTests
             client.Call(OpCode.WhoAmI, default(EmptyRecord)).Read<WhoAmIResponse>().Identities!);
     }
 
-    /// <summary>Apache's servers send what their clients have proved in the order of a hash table.</summary>
+    /// <summary>An Apache server forwards its clients' identities in hash table order.</summary>
     [Theory]
     [InlineData(true, "ip", "digest")]
     [InlineData(true, "digest", "ip")]
     [InlineData(false, "digest")]
     [InlineData(false)]
-    public void An_address_counts_wherever_it_stands_among_the_identities_of_another_servers_client(bool isGranted, params string[] schemes)
+    public void Forwarded_ip_identity_is_matched_at_any_position(bool isGranted, params string[] schemes)
     {
         var proved = Identities.Proved(
             AccessRules.Default, [.. schemes.Select(static scheme => new AuthId(scheme, scheme == "ip" ? "10.1.2.3" : "u:hash"))]);
@@ -188,7 +188,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_connection_cannot_gather_identities_without_end()
+    public void Identities_of_a_connection_are_limited_in_total_size()
     {
         TestClient client = new ReplicaDriver().Connect();
         ErrorCode last = ErrorCode.Ok;

@@ -33,7 +33,7 @@ public sealed class MultiOperationTests
     [InlineData(OpCode.Create2, CreateMode.Persistent, OpCode.Create2)]
     [InlineData(OpCode.CreateContainer, CreateMode.Container, OpCode.Create2)]
     [InlineData(OpCode.Create, CreateMode.Container, OpCode.Create2)]
-    public void The_type_of_a_result_tells_its_body(OpCode code, CreateMode mode, OpCode expected)
+    public void Result_type_depends_on_the_kind_of_create(OpCode code, CreateMode mode, OpCode expected)
     {
         MultiResult result = _client.MultiResults(new MultiOperation(code, "/r", [], Acl.Open, mode)).Single();
         Assert.Equal(expected, result.Type);
@@ -44,7 +44,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void The_stat_of_a_part_is_that_right_after_it()
+    public void Each_result_has_the_stat_from_right_after_its_operation()
     {
         IReadOnlyList<MultiResult> results = _client.MultiResults(
             new(OpCode.Create2, "/r", [1], Acl.Open), new(OpCode.SetData, "/r", [1, 2]), new(OpCode.SetData, "/r", [1, 2, 3]));
@@ -52,7 +52,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void A_failing_part_undoes_everything_but_the_zxid()
+    public void Failed_operation_rolls_back_the_multi_which_still_consumes_a_zxid()
     {
         _client.Made("/p");
         List<string> before = Tree.SnapshotBytes.Describe(_driver.Replica.State.Tree);
@@ -68,7 +68,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void The_body_of_a_failure_is_Apaches_to_the_byte()
+    public void Failure_response_matches_Apache_byte_for_byte()
     {
         Reply reply = _client.Multi(Create("/x"), new(OpCode.Check, "/", Version: 9), new(OpCode.Delete, "/x"));
         Assert.Equal(
@@ -118,7 +118,7 @@ public sealed class MultiOperationTests
     [InlineData("unknown")]
     [InlineData("flag")]
     [InlineData("cut")]
-    public void A_multi_that_makes_no_sense_takes_a_zxid_and_changes_nothing(string kind)
+    public void Malformed_multi_consumes_a_zxid_and_changes_nothing(string kind)
     {
         Zxid before = _driver.Replica.LastProcessed;
         int xid = kind switch
@@ -148,12 +148,12 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void A_time_to_live_inside_a_multi_fails_that_part_where_it_is_switched_off() => Assert.Equal(
+    public void Ttl_create_in_a_multi_fails_as_unimplemented_if_ttls_are_disabled() => Assert.Equal(
         ErrorCode.Unimplemented,
         _client.MultiResults(new MultiOperation(OpCode.CreateTtl, "/t", [], Acl.Open, CreateMode.PersistentWithTtl, TimeToLive: 5)).Single().Error);
 
     [Fact]
-    public void A_null_access_list_inside_a_multi_fails_the_whole() => Assert.Equal(
+    public void Null_ACL_in_a_multi_fails_the_whole_request() => Assert.Equal(
         ErrorCode.MarshallingError, _client.Multi(Create("/a"), new MultiOperation(OpCode.Create, "/b", [])).Error);
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class QuotaTests
     private static ReplicaOptions Enforcing => new() { TickMilliseconds = 200_000, Rules = new WriteRules { EnforceQuota = true } };
 
     [Fact]
-    public void Usage_is_counted_when_its_znode_is_made_and_kept_up_from_then_on()
+    public void Usage_is_computed_when_the_stats_znode_is_created_and_then_kept_current()
     {
         Limit("/a", "count=-1,bytes=-1");
         Assert.Equal("count=3,bytes=7", Text(Usage));
@@ -43,7 +43,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_multi_counts_the_usage_that_it_makes_znodes_for_once_at_its_end()
+    public void Multi_computes_the_usage_of_its_new_stats_znodes_at_its_end()
     {
         _client.Multi(
             new MultiOperation(OpCode.Create, "/zookeeper/quota/a", null, Acl.Open),
@@ -60,7 +60,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_multi_with_thousands_of_usages_above_one_large_subtree_walks_it_once()
+    public void Multi_that_creates_many_nested_stats_znodes_walks_the_subtree_once()
     {
         const int Depth = 300;
         string deep = "/deep";
@@ -86,7 +86,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Whatever_ends_a_znode_lowers_the_usage()
+    public void Every_kind_of_deletion_lowers_the_usage()
     {
         Limit("/a", "count=-1,bytes=-1");
         TestClient other = _driver.Connect();
@@ -106,7 +106,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Usage_moves_no_version_no_time_and_no_watch()
+    public void Usage_update_changes_no_version_or_time_and_fires_no_watch()
     {
         Limit("/a", "count=-1,bytes=-1");
         ZnodeStat before = _client.Stat(Usage);
@@ -141,7 +141,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_quota_is_looked_at_before_the_version_and_after_everything_else()
+    public void Quota_is_checked_before_the_version_and_after_all_other_rules()
     {
         Limit("/a", "count=0,bytes=0=;byteHardLimit=0;countHardLimit=0");
         Assert.Equal(ErrorCode.QuotaExceeded, _client.SetData("/a", new byte[10], version: 99).Error);
@@ -157,7 +157,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Inside_a_multi_the_part_that_goes_beyond_fails_the_whole()
+    public void Operation_that_exceeds_a_quota_fails_the_whole_multi()
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=3");
         IReadOnlyList<MultiResult> results = _client.MultiResults(
@@ -168,7 +168,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void What_is_sent_together_is_held_against_committed_usage()
+    public void Creates_in_one_multi_are_each_checked_against_the_committed_usage()
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=4");
         Assert.All(
@@ -179,7 +179,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void The_nearest_quota_counts()
+    public void Only_the_nearest_quota_applies()
     {
         Limit("/a", "count=-1,bytes=-1");
         Limit("/a/b", "count=-1,bytes=-1=;countHardLimit=2");
@@ -192,7 +192,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_quota_ends_with_its_limits()
+    public void Deleting_the_limits_znode_removes_the_quota()
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=1");
         _client.Delete(Limits);
@@ -209,7 +209,7 @@ public sealed class QuotaTests
     [InlineData("", "count=0,bytes=1")]
     [InlineData("count=x,,=;nonsense", "count=0,bytes=1")]
     [InlineData("count=4,bytes=4=;countHardLimit=9;byteHardLimit=-1", "count=5,bytes=6=;byteHardLimit=-1;countHardLimit=9")]
-    public void Usage_that_a_client_has_written_is_taken_as_it_is_and_never_ends_anything(string written, string after)
+    public void Usage_written_by_a_client_is_parsed_leniently_and_then_updated(string written, string after)
     {
         Limit("/a", "count=-1,bytes=-1");
         _client.SetData(Usage, Encoding.UTF8.GetBytes(written)).Read<SetDataResponse>();
@@ -223,7 +223,7 @@ public sealed class QuotaTests
     [InlineData("/zookeeper/zookeeper_limits")]
     [InlineData("/zookeeper/quotax/zookeeper_limits")]
     [InlineData("/zookeeper_limits")]
-    public void Limits_in_odd_places_limit_nothing_and_end_nothing(string path)
+    public void Limits_znode_outside_a_valid_quota_path_has_no_effect(string path)
     {
         if (path.Contains("quotax", StringComparison.Ordinal))
             _client.Made("/zookeeper/quotax");
@@ -234,7 +234,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_quota_without_usage_or_without_a_subtree_hurts_nobody()
+    public void Quota_without_a_stats_znode_or_a_subtree_causes_no_error()
     {
         _client.Made("/zookeeper/quota/a");
         _client.Made(Limits, data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
@@ -247,7 +247,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void An_exceeded_quota_is_told_of_once_a_minute()
+    public void Exceeded_quota_is_logged_once_per_minute()
     {
         Limit("/a", "count=3,bytes=-1");
         _client.Made("/a/x");
@@ -260,7 +260,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Without_enforcement_a_hard_limit_is_only_told_of()
+    public void Hard_limit_is_only_logged_if_enforcement_is_off()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
@@ -271,7 +271,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_restart_finds_the_quotas_and_counts_anew()
+    public void Restart_recovers_the_quotas_and_recounts_usage_after_loading_a_snapshot()
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=4");
         Limit("/a/b", "count=-1,bytes=-1");
@@ -279,7 +279,7 @@ public sealed class QuotaTests
         _client.Made("/a/x", data: [9]);
         Assert.Equal("count=2,bytes=78", Text(Usage));
 
-        // Replayed from the log it is what it was; behind a snapshot it is what is there, subtrees with a quota of their own included.
+        // Replaying the log reproduces the usage. Loading a snapshot recounts it, including subtrees with their own quota.
         RecoveredState replayed = _driver.Recover();
         Assert.Equal("count=2,bytes=78", Encoding.UTF8.GetString(replayed.Tree.Find(Usage)!.Value.Data.Span));
         Assert.Equal(Tree.SnapshotBytes.Describe(_driver.Replica.State.Tree), Tree.SnapshotBytes.Describe(replayed.Tree));

@@ -20,7 +20,7 @@ public sealed class ReadOperationTests
 
     [Theory]
     [MemberData(nameof(Reads))]
-    public void A_read_reports_absence_then_missing_rights(OpCode code)
+    public void Read_reports_NoNode_for_a_missing_path_and_NoAuth_without_permission(OpCode code)
     {
         Assert.Equal(ErrorCode.NoNode, _client.Error(code, new GetDataRequest("/absent", false)));
         Assert.Equal(ErrorCode.NoNode, _client.Error(code, new GetDataRequest("garbage", false)));
@@ -34,7 +34,7 @@ public sealed class ReadOperationTests
         Assert.Equal(ErrorCode.Ok, _client.Call(code, new GetDataRequest("", false)).Error);
 
     [Fact]
-    public void Exists_reports_a_nul_then_missing_rights_then_absence()
+    public void Exists_reports_BadArguments_for_a_nul_NoAuth_without_permission_and_NoNode_if_missing()
     {
         Assert.Equal(ErrorCode.BadArguments, _client.Exists("/a\0").Error);
         Assert.Equal(ErrorCode.NoAuth, _client.Exists("/hidden").Error);
@@ -83,7 +83,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void Who_am_i_shows_users_and_no_secrets()
+    public void WhoAmI_lists_users_without_their_secrets()
     {
         _client.AddDigest("bob:secret");
         WhoAmIResponse me = _client.Call(OpCode.WhoAmI, default(EmptyRecord)).Read<WhoAmIResponse>();
@@ -91,7 +91,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void A_read_bears_the_last_zxid_and_takes_none()
+    public void Read_returns_the_last_zxid_without_consuming_one()
     {
         Zxid last = _driver.Replica.LastProcessed;
         Assert.Equal(last.Value, _client.GetData("/a").Zxid);
@@ -100,7 +100,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void A_multiread_answers_each_part_for_itself_and_leaves_no_watch()
+    public void Multi_read_answers_each_operation_independently_and_sets_no_watch()
     {
         MultiOperation[] reads =
         [

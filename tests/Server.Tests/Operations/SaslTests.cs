@@ -7,13 +7,13 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Operations;
 
-/// <summary>SASL with DIGEST-MD5: the exchange, and what a connection gains by it.</summary>
+/// <summary>SASL with DIGEST-MD5: the exchange and the identity that it grants.</summary>
 [SuppressMessage("Security", "CA5351:Do not use broken cryptographic algorithms", Justification = "RFC 2831 leaves no choice.")]
 public sealed class SaslTests
 {
     private const string Nonce = "NMc4/g2fUEeXGqdG6iJZvcex9ImRJ525w793yXWV";
 
-    /// <summary>What Apache's Java client sent to Apache's server; the recording is among the golden files of the protocol.</summary>
+    /// <summary>A response recorded from Apache's Java client. The full recording is in the protocol's golden files.</summary>
     private const string Recorded =
         "charset=utf-8,username=\"golden\",realm=\"zk-sasl-md5\",nonce=\"NMc4/g2fUEeXGqdG6iJZvcex9ImRJ525w793yXWV\",nc=00000001,"
         + "cnonce=\"SuerdiLPs+X3xWvXyxR/+nwYrsqMdivR8VpNfOJ5\",digest-uri=\"zookeeper/zk-sasl-md5\",maxbuf=65536,"
@@ -24,7 +24,7 @@ public sealed class SaslTests
         new byte[32]);
 
     [Fact]
-    public void A_recorded_exchange_of_Apaches_is_taken_and_answered_as_Apache_did()
+    public void Recorded_Apache_exchange_is_accepted_with_the_same_replies()
     {
         var exchange = new DigestExchange(Users, Nonce);
         Assert.Equal($"realm=\"zk-sasl-md5\",nonce=\"{Nonce}\",charset=utf-8,algorithm=md5-sess", Text(exchange.Take([]).Reply));
@@ -55,7 +55,7 @@ public sealed class SaslTests
     [InlineData("authzid=\"golden\"", "authzid=\"golden\" x")]
     [InlineData("maxbuf=65536", "maxbuf")]
     [InlineData("maxbuf=65536", "=65536")]
-    public void A_response_that_says_something_else_is_refused(string said, string instead)
+    public void Altered_response_is_refused(string said, string instead)
     {
         Assert.Contains(said, Recorded, StringComparison.Ordinal);
         var exchange = new DigestExchange(Users, Nonce);
@@ -66,7 +66,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void A_token_that_is_too_long_out_of_turn_or_no_text_is_refused()
+    public void Oversized_out_of_order_or_malformed_token_is_refused()
     {
         Assert.Equal(default, new DigestExchange(Users, Nonce).Take(Encoding.ASCII.GetBytes(Recorded)));
         foreach (byte[] bad in (byte[][])[[], [0], [0xff, (byte)'=', 0xff], [.. "a=\"\\"u8], [.. Encoding.ASCII.GetBytes(Recorded.PadRight(4096))]])
@@ -83,7 +83,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void The_proved_user_is_an_identity_of_the_connection_alone()
+    public void Authenticated_user_is_an_identity_of_only_its_connection()
     {
         ReplicaDriver driver = With();
         TestClient bob = driver.Connect();
@@ -106,7 +106,7 @@ public sealed class SaslTests
     [Theory]
     [InlineData(false, ErrorCode.AuthFailed)]
     [InlineData(true, ErrorCode.SessionClosedRequireAuth)]
-    public void Whoever_fails_is_told_with_an_empty_token_and_let_go(bool demanded, ErrorCode expected)
+    public void Failed_authentication_gets_a_null_token_and_closes_the_connection(bool demanded, ErrorCode expected)
     {
         ReplicaDriver driver = With(demanded);
         foreach ((string user, string password) in ((string, string)[])[("bob", "wrong"), ("nobody", "secret")])
@@ -123,7 +123,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void What_was_overheard_on_one_connection_is_of_no_use_on_another()
+    public void Response_replayed_on_another_connection_is_refused()
     {
         ReplicaDriver driver = With();
         TestClient bob = driver.Connect();
@@ -137,7 +137,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void Where_SASL_is_demanded_nothing_goes_before_it()
+    public void Requests_are_refused_before_authentication_if_SASL_is_required()
     {
         ReplicaDriver driver = With(demanded: true);
         Assert.Equal(ErrorCode.SessionClosedRequireAuth, driver.Connect().Create("/a").Error);
@@ -147,7 +147,7 @@ public sealed class SaslTests
         Assert.Equal(ErrorCode.AuthFailed, bob.Call(OpCode.Auth, new AuthPacket(0, "sasl", [.. "super:power"u8])).Error);
     }
 
-    /// <summary>The verdicts of Apache's provider of 3.8.</summary>
+    /// <summary>The expected results are those of Apache 3.8's SASL provider.</summary>
     [Theory]
     [InlineData("", true)]
     [InlineData("bob", true)]
@@ -157,7 +157,7 @@ public sealed class SaslTests
     [InlineData("a/b/c", true)]
     [InlineData("a@b@c", false)]
     [InlineData("a/b/c@r", false)]
-    public void A_list_may_name_what_Kerberos_could_be_called(string id, bool isValid)
+    public void Sasl_ACL_id_must_be_a_valid_Kerberos_name(string id, bool isValid)
     {
         Acl[] list = [new(Permissions.All, "sasl", id)];
         Assert.Equal(isValid ? ErrorCode.Ok : ErrorCode.InvalidAcl, With().Connect().Create("/a", acl: list).Error);

@@ -20,7 +20,7 @@ public sealed class TimeToLiveTests
 
     public TimeToLiveTests() => _client = _driver.Connect(int.MaxValue);
 
-    // Each case breaks the rule under test and one that is checked later, so that the order shows.
+    // Each case also breaks a rule that is checked later, to test the order of the checks.
     [Theory]
     [InlineData(OpCode.CreateTtl, "nopath", 7, 1, ErrorCode.BadArguments)]
     [InlineData(OpCode.CreateTtl, "nopath", 5, 1, ErrorCode.Unimplemented)]
@@ -29,7 +29,7 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.Create, "nopath", 5, 0, ErrorCode.Unimplemented)]
     [InlineData(OpCode.Create2, "nopath", 6, 0, ErrorCode.Unimplemented)]
     [InlineData(OpCode.CreateContainer, "nopath", 5, 0, ErrorCode.Unimplemented)]
-    public void Switched_off_it_is_not_implemented(OpCode code, string path, int mode, long timeToLive, ErrorCode expected)
+    public void Ttl_modes_are_unimplemented_when_disabled(OpCode code, string path, int mode, long timeToLive, ErrorCode expected)
     {
         TestClient client = new ReplicaDriver().Connect();
         Assert.Equal(expected, Create(client, code, path, mode, timeToLive).Error);
@@ -53,7 +53,7 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.Create, 5, 0)]
     [InlineData(OpCode.Create2, 6, 0)]
     [InlineData(OpCode.CreateContainer, 5, 0)]
-    public void A_time_that_does_not_fit_the_mode_is_refused_and_takes_a_zxid(OpCode code, int mode, long timeToLive)
+    public void Ttl_that_is_invalid_for_the_mode_is_refused_and_consumes_a_zxid(OpCode code, int mode, long timeToLive)
     {
         Zxid before = _driver.Replica.LastProcessed;
         Reply reply = Create(_client, code, "/absent/t", mode, timeToLive);
@@ -66,7 +66,7 @@ public sealed class TimeToLiveTests
     [InlineData(5, 1, "/t")]
     [InlineData(5, Longest, "/t")]
     [InlineData(6, 60_000, "/t0000000000")]
-    public void The_time_is_kept_and_hidden(int mode, long timeToLive, string path)
+    public void Ttl_is_stored_but_not_shown_in_the_stat(int mode, long timeToLive, string path)
     {
         Create2Response made = Create(_client, OpCode.CreateTtl, "/t", mode, timeToLive).Read<Create2Response>();
         Assert.Equal(path, made.Path);
@@ -83,7 +83,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public void It_counts_from_the_last_set_and_not_while_there_are_children()
+    public void Ttl_runs_from_the_last_set_and_spares_a_znode_with_children()
     {
         Create(_client, OpCode.CreateTtl, "/set", 5, 90_000).Read<Create2Response>();
         Create(_client, OpCode.CreateTtl, "/parent", 5, 1000).Read<Create2Response>();
@@ -111,7 +111,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public void A_znode_that_was_set_since_the_reaper_looked_stays()
+    public void Expired_znode_with_an_uncommitted_set_is_not_deleted()
     {
         Create(_client, OpCode.CreateTtl, "/t", 5, 1000).Read<Create2Response>();
         _driver.AutoPersist = false;
@@ -131,7 +131,7 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.CreateTtl, 4, -1, OpCode.Create2, ErrorCode.Ok)]
     [InlineData(OpCode.CreateTtl, 5, 0, OpCode.Error, ErrorCode.BadArguments)]
     [InlineData(OpCode.CreateTtl, 99, 1000, OpCode.Error, ErrorCode.BadArguments)]
-    public void Inside_a_multi_the_flags_decide(OpCode code, int mode, long timeToLive, OpCode result, ErrorCode error)
+    public void Mode_decides_the_kind_of_a_ttl_create_in_a_multi(OpCode code, int mode, long timeToLive, OpCode result, ErrorCode error)
     {
         MultiResult only = _client.MultiResults(
             new MultiOperation(code, "/m", [], Acl.Open, (CreateMode)mode, TimeToLive: timeToLive)).Single();
@@ -144,12 +144,12 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.Create2)]
     [InlineData(OpCode.CreateContainer)]
-    public void Inside_a_multi_the_flags_alone_make_no_sense(OpCode code) =>
+    public void Ttl_mode_without_the_ttl_opcode_fails_a_multi(OpCode code) =>
         Assert.Equal(ErrorCode.MarshallingError, _client.Multi(
             new MultiOperation(code, "/m", [], Acl.Open, CreateMode.PersistentWithTtl)).Error);
 
     [Fact]
-    public void A_kind_of_another_server_is_not_taken_for_a_time_to_live()
+    public void Session_id_of_server_255_is_not_mistaken_for_a_ttl()
     {
         const long SessionOfServer255 = unchecked((long)0xFF00010000000001);
         Assert.True(ZnodeOwner.IsSession(SessionOfServer255));

@@ -14,7 +14,7 @@ public sealed class TransactionCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_transaction_survives_the_way_to_the_log_and_back(string kind)
+    public void Transaction_round_trips(string kind)
     {
         var transaction = new Transaction(new TransactionHeader(0x100000000000001, 7, new Zxid(0x100000009), 1_700_000_000_123), Make(kind), 0xFFEEDDCC12345678);
         byte[] bytes = Bytes(transaction);
@@ -27,7 +27,7 @@ public sealed class TransactionCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_missing_digest_is_no_fault(string kind)
+    public void Transaction_without_a_digest_round_trips(string kind)
     {
         byte[] bytes = Bytes(new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), Make(kind), null));
         Transaction back = TransactionCodec.Read(bytes);
@@ -37,7 +37,7 @@ public sealed class TransactionCodecTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_cut_transaction_is_refused_or_read_as_an_older_form(string kind)
+    public void Truncated_transaction_is_refused_or_read_as_an_older_format(string kind)
     {
         byte[] bytes = Bytes(new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), Make(kind), 5));
         for (int length = 0; length < 32; length++)
@@ -55,7 +55,7 @@ public sealed class TransactionCodecTests
     }
 
     [Fact]
-    public void The_first_record_of_Apaches_log_is_written_to_the_byte()
+    public void First_record_of_an_Apache_log_round_trips_byte_for_byte()
     {
         const string Entry = "0100001143960000" + "00000000" + "0000000000000001" + "000001A1F7E11606" + "FFFFFFF6" + "00002710" + "00000002" + "0000000051C6D660";
         Transaction read = TransactionCodec.Read(Convert.FromHexString(Entry));
@@ -65,7 +65,7 @@ public sealed class TransactionCodecTests
     }
 
     [Fact]
-    public void A_create_without_the_parents_cversion_means_one_more()
+    public void Create_without_the_parents_cversion_is_read_as_minus_one()
     {
         byte[] bytes = Bytes(new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), Make("create"), null));
         var create = Assert.IsType<CreateTransaction>(TransactionCodec.Read(bytes.AsSpan(0, bytes.Length - sizeof(int))).Record);
@@ -74,7 +74,7 @@ public sealed class TransactionCodecTests
     }
 
     [Fact]
-    public void A_close_of_an_old_server_lists_no_paths()
+    public void Close_in_the_old_format_has_no_path_list()
     {
         var close = new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), new CloseSessionTransaction(null), null);
         Assert.Null(Assert.IsType<CloseSessionTransaction>(TransactionCodec.Read(Bytes(close)).Record).Paths);
@@ -83,26 +83,26 @@ public sealed class TransactionCodecTests
     [Fact]
     public void A_close_without_paths_may_have_a_digest()
     {
-        // As Apache's servers write it with closeSessionTxn.enabled=false.
+        // An Apache server writes this with closeSessionTxn.enabled=false.
         const string Entry = "0100001143960000" + "00000000" + "0000000100000007" + "000001A1F7E11606" + "FFFFFFF5" + "00000002" + "1234567851C6D660";
         Transaction read = TransactionCodec.Read(Convert.FromHexString(Entry));
         Assert.Null(Assert.IsType<CloseSessionTransaction>(read.Record).Paths);
         Assert.Equal(0x1234567851C6D660ul, read.Digest);
         Assert.Equal(Entry, Convert.ToHexString(Bytes(read)));
 
-        // Such a server takes the beginning of a list for the digest, here that of one path with nine letters.
+        // Such a server misreads the start of a path list as the digest, here a list of one nine-character path.
         string cut = Entry[..^24] + "00000001" + "00000009" + "2F652D30";
         read = TransactionCodec.Read(Convert.FromHexString(cut));
         Assert.Null(Assert.IsType<CloseSessionTransaction>(read.Record).Paths);
         Assert.Null(read.Digest);
 
-        // A list may be as long as a digest.
+        // A path list can have the same length as a digest.
         var one = new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), new CloseSessionTransaction(["/abc"]), null);
         Assert.Equal(["/abc"], Assert.IsType<CloseSessionTransaction>(TransactionCodec.Read(Bytes(one)).Record).Paths!);
     }
 
     [Fact]
-    public void A_type_that_does_not_exist_is_refused()
+    public void Unknown_transaction_type_is_refused()
     {
         byte[] bytes = Bytes(new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), Make("error"), null));
         bytes[31] = 99;

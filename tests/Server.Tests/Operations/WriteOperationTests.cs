@@ -18,7 +18,7 @@ public sealed class WriteOperationTests
     }
 
     [Fact]
-    public void A_delete_moves_cversion_and_pzxid_of_the_parent()
+    public void Delete_updates_the_parents_cversion_and_pzxid()
     {
         ZnodeStat before = _client.Stat("/a");
         Reply reply = _client.Delete("/a/b", 0);
@@ -80,7 +80,7 @@ public sealed class WriteOperationTests
     }
 
     [Fact]
-    public void Setting_an_access_list_raises_aversion_only()
+    public void SetAcl_changes_only_the_aversion_in_the_stat()
     {
         ZnodeStat before = _client.Stat("/a");
         Reply reply = _client.Call(OpCode.SetAcl, new SetAclRequest("/a", [new(Permissions.Read | Permissions.Admin, "world", "anyone")], 0));
@@ -97,7 +97,7 @@ public sealed class WriteOperationTests
     [InlineData("/absent", true, 5, ErrorCode.NoNode)]
     [InlineData("/locked", true, 5, ErrorCode.NoAuth)]
     [InlineData("/a", true, 5, ErrorCode.BadVersion)]
-    public void Setting_an_access_list_reports_the_first_broken_rule(string path, bool validAcl, int version, ErrorCode expected) =>
+    public void SetAcl_reports_the_first_broken_rule(string path, bool validAcl, int version, ErrorCode expected) =>
         Assert.Equal(expected, _client.Error(OpCode.SetAcl, new SetAclRequest(path, validAcl ? Acl.Open : [], version)));
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class WriteOperationTests
         Assert.Equal("no path", _client.Call(OpCode.Sync, new SyncRequest("no path")).Read<SyncResponse>().Path);
 
     [Fact]
-    public void The_reserved_znodes_are_ordinary_otherwise()
+    public void Reserved_znodes_accept_writes_according_to_their_ACLs()
     {
         Assert.Equal(ErrorCode.Ok, _client.SetData("/zookeeper", [1]).Error);
         Assert.Equal("/zookeeper/quota/x", _client.Made("/zookeeper/quota/x"));
