@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>What one request takes from the managed heap once everything is warm.</summary>
+/// <summary>Managed allocations per request after warm-up.</summary>
 public sealed class AllocationTests
 {
     private const int Warm = 20_000;
@@ -14,7 +14,7 @@ public sealed class AllocationTests
     private readonly ReplicaDriver _driver = new() { AutoPersist = false };
 
     [Fact]
-    public void A_read_takes_nothing()
+    public void Read_allocates_nothing()
     {
         ClientLink link = Prepare();
         Assert.InRange(BytesPer(link, Frame(OpCode.GetData, new GetDataRequest("/parent/znode", Watch: false))), 0, 1);
@@ -24,7 +24,7 @@ public sealed class AllocationTests
     }
 
     [Fact]
-    public void A_set_takes_its_path_its_data_and_little_more()
+    public void SetData_allocates_little_more_than_its_path_and_data()
     {
         ClientLink link = Prepare();
         Assert.InRange(BytesPer(link, Frame(OpCode.SetData, new SetDataRequest("/parent/znode", Value, -1))), 1, 800);
@@ -58,7 +58,7 @@ public sealed class AllocationTests
         return (GC.GetAllocatedBytesForCurrentThread() - before) / Measured;
     }
 
-    /// <summary>A turn as Hosting runs it: the log is durable at once, and the output has left.</summary>
+    /// <summary>Runs one loop iteration in which the log becomes durable and the output is sent immediately.</summary>
     private void Serve(ClientLink link, byte[] frame)
     {
         Replica replica = _driver.Replica;

@@ -11,7 +11,7 @@ public sealed class AuditTests
 
     private string[] Lines => [.. _driver.Audit.Select(static record => AuditFormat.Format(record, "zk"))];
 
-    /// <summary>The lines from their operation on, with spaces for tabs.</summary>
+    /// <summary>Each audit line from its operation field on, with tabs replaced by spaces.</summary>
     private string[] Operations => [.. Lines.Select(static line => line.Split("\toperation=")[1].Replace('\t', ' '))];
 
     [Fact]

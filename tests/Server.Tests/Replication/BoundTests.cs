@@ -5,13 +5,13 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>What a session may leave behind in the server is bounded; each bound is asked for ten times over.</summary>
+/// <summary>Limits on the resources that a session can hold in the server.</summary>
 public sealed class BoundTests
 {
     private const int Bound = 100;
 
     [Fact]
-    public void A_watch_more_than_a_session_may_have_is_refused_and_others_are_not_concerned()
+    public void Watch_over_the_session_limit_is_refused_without_affecting_other_sessions()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, 10 * Bound) });
         TestClient greedy = driver.Connect();
@@ -28,7 +28,7 @@ public sealed class BoundTests
         Assert.Equal(ErrorCode.BadArguments, greedy.Error(OpCode.SetWatches, new SetWatches(0, ["/x"], [], [])));
         Assert.Equal(Bound, driver.Replica.Statistics.WatchCount);
 
-        // What it holds it may ask for again, what it gives back it may spend otherwise, and without a watch everything goes.
+        // At the limit, a session can still repeat an existing watch, replace a removed one and read without a watch.
         Assert.Equal(ErrorCode.NoNode, greedy.Exists("/w7", watch: true).Error);
         Assert.Equal(ErrorCode.Ok, greedy.Error(OpCode.RemoveWatches, new RemoveWatchesRequest("/w7", WatcherType.Any)));
         Assert.Equal(ErrorCode.Ok, greedy.GetData("/", watch: true).Error);
@@ -37,11 +37,11 @@ public sealed class BoundTests
         Assert.Equal(ErrorCode.Ok, other.AddWatch("/p", AddWatchMode.Persistent).Error);
     }
 
-    /// <summary>A leader keeps who the clients of its learners are, so as not to read it with each of their requests.</summary>
+    /// <summary>A leader caches the identities of its learners' clients to avoid parsing them for every request.</summary>
     [Theory]
     [InlineData(1000, 1)]
     [InlineData(Identities.MaxBytes, 0)]
-    public void Long_identities_of_learners_clients_are_not_kept(int length, int kept)
+    public void Leader_does_not_cache_long_identities_of_forwarded_clients(int length, int kept)
     {
         using var identities = new FrameBuffer();
         var writer = new JuteWriter(identities);
@@ -54,7 +54,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public void A_watch_more_than_the_server_may_have_is_refused_until_somebody_leaves()
+    public void Watch_over_the_server_limit_is_refused_until_a_client_disconnects()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(10 * Bound, Bound) });
         TestClient[] clients = [.. Enumerable.Range(0, 10).Select(_ => driver.Connect())];
@@ -69,7 +69,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public void Watches_on_long_paths_count_as_many()
+    public void Watch_on_a_long_path_counts_as_several_watches()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, Bound) });
         TestClient client = driver.Connect();
@@ -92,7 +92,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public void Watches_are_set_again_all_or_none()
+    public void SetWatches_over_the_limit_registers_none_of_its_watches()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, Bound) });
         TestClient client = driver.Connect();
@@ -105,7 +105,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public void An_ephemeral_whose_session_could_not_be_ended_in_one_frame_is_refused()
+    public void Ephemeral_is_refused_if_the_sessions_close_transaction_would_exceed_one_frame()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
@@ -122,7 +122,7 @@ public sealed class BoundTests
         Assert.Equal(ErrorCode.Ok, client.Create("/persistent").Error);
         Assert.Equal(ErrorCode.Ok, other.Create($"/other{name}", mode: CreateMode.Ephemeral).Error);
 
-        // A deleted one gives its bytes back, one of a failed multi never took any.
+        // A delete returns its bytes to the budget, and a failed multi uses none.
         Assert.Equal(ErrorCode.Ok, client.Delete($"/003{name}").Error);
         client.MultiResults(
             new MultiOperation(OpCode.Create, $"/multi{name}", [], Acl.Open, CreateMode.Ephemeral), new MultiOperation(OpCode.Check, "/none", Version: 1));
@@ -134,7 +134,7 @@ public sealed class BoundTests
         Assert.InRange(driver.Log[^1].Length, made * 90_000, 1 << 20);
         Assert.Equal(1, driver.Replica.Statistics.EphemeralCount);
 
-        // What a start finds counts as well.
+        // Recovered ephemerals count too.
         var restarted = new ReplicaDriver(driver.Options with { SessionIdSeedMilliseconds = 2_000_000 }, recovered);
         TestClient back = restarted.Accept();
         back.SendConnect(new ConnectRequest(0, 0, 10_000, client.SessionId, client.Handshake.Password, false));

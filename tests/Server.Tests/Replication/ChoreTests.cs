@@ -10,9 +10,9 @@ public sealed class ChoreTests
 
     private readonly ReplicaDriver _driver = new();
 
-    /// <summary>As after a restart: all sessions live from the same moment on, and each has as many ephemerals as it may.</summary>
+    /// <summary>As after a restart, all sessions expire at the same moment. Each owns the maximum size of ephemerals.</summary>
     [Fact]
-    public void The_ends_of_sessions_that_are_due_at_once_fill_no_more_log_than_a_batch_has_room_for()
+    public void Sessions_that_expire_together_are_closed_in_batches_of_bounded_log_size()
     {
         string name = new('n', 300_000);
         for (int i = 0; i < Sessions; i++)
@@ -32,7 +32,7 @@ public sealed class ChoreTests
             _driver.Turn(_driver.Replica.Tick);
             Assert.InRange(_driver.Log.Skip(before).Sum(static entry => entry.Length), 1, 5 << 20);
 
-            // A slow disk: nothing piles up before it.
+            // The next batch waits until the previous one is durable.
             int after = _driver.Log.Count;
             Assert.True(_driver.Replica.NextTickAt > _driver.Now);
             _driver.Advance(1_000);

@@ -13,7 +13,7 @@ public sealed class ContainerReaperTests
     public ContainerReaperTests() => _client = _driver.Connect(int.MaxValue);
 
     [Fact]
-    public void A_container_goes_after_its_last_child_and_not_before_its_first()
+    public void Container_is_deleted_only_after_it_has_had_a_child_and_is_empty()
     {
         Container("/never");
         Container("/full");
@@ -35,7 +35,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void A_container_that_gets_a_child_meanwhile_stays()
+    public void Container_with_an_uncommitted_child_is_not_deleted()
     {
         Container("/c");
         _client.Made("/c/x");
@@ -49,7 +49,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Containers_go_one_by_one_at_an_even_pace()
+    public void Containers_are_deleted_one_at_a_time_at_an_even_rate()
     {
         for (int i = 0; i < 10; i++)
         {
@@ -69,7 +69,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void A_crowd_that_is_due_is_looked_for_in_slices_while_it_changes()
+    public void Many_expired_znodes_are_scanned_in_slices_while_clients_delete_some()
     {
         const int Crowd = 30_000;
         var tree = new DataTree();
@@ -82,7 +82,7 @@ public sealed class ContainerReaperTests
         driver.Turn(driver.Replica.Tick);
         Assert.Equal(driver.Now, driver.Replica.NextTickAt);
 
-        // Where the look stands, and before and behind it.
+        // Delete znodes at, before and after the scan position.
         foreach (int gone in (int[])[4095, 4096, 4097, 10, Crowd - 1])
             Assert.Equal(ErrorCode.Ok, client.Delete($"/t{gone}").Error);
         int slices = 1;
@@ -101,7 +101,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void A_znode_of_Apaches_with_a_time_to_live_goes_when_it_is_outlived()
+    public void Recovered_ttl_znode_is_deleted_after_its_ttl()
     {
         var tree = new DataTree();
         tree.Create("/t", [], AclTable.OpenList, ZnodeOwner.WithTimeToLive(90_000), 1, new Zxid(1), 0, out _);
@@ -114,7 +114,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void A_container_that_was_never_used_goes_after_its_time_where_that_is_configured()
+    public void Never_used_container_is_deleted_after_the_configured_time()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxNeverUsedMilliseconds = 90_000 });
         TestClient client = driver.Connect(int.MaxValue);
@@ -166,7 +166,7 @@ public sealed class ContainerReaperTests
     [InlineData(7_000)]
     [InlineData(45_000)]
     [InlineData(600_000)]
-    public void An_explicit_limit_sets_the_pace(int perMinute)
+    public void ContainerMaxPerMinute_sets_the_deletion_rate(int perMinute)
     {
         const int Containers = 25_000;
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = perMinute });

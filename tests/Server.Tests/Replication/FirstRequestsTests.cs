@@ -34,7 +34,7 @@ public sealed class FirstRequestsTests
     }
 
     [Fact]
-    public void What_was_logged_recovers_the_same_tree_and_sessions()
+    public void Replaying_the_log_recovers_the_same_tree_and_sessions()
     {
         TestClient client = _driver.Connect();
         client.Made("/a");

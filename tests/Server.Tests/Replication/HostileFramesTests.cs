@@ -11,7 +11,7 @@ public sealed class HostileFramesTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void Random_frames_neither_throw_nor_disturb_anybody_else()
+    public void Random_frames_neither_throw_nor_affect_other_clients()
     {
         TestClient witness = _driver.Connect(40_000);
         witness.Made("/witness", data: [42]);
@@ -25,7 +25,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void Requests_with_one_byte_changed_neither_throw_nor_disturb_anybody_else()
+    public void Requests_with_one_byte_changed_neither_throw_nor_affect_other_clients()
     {
         TestClient witness = _driver.Connect(40_000);
         witness.Made("/witness", data: [42]);
@@ -92,7 +92,7 @@ public sealed class HostileFramesTests
     [InlineData(500)]
     [InlineData(int.MinValue)]
     [InlineData(int.MaxValue)]
-    public void An_operation_that_does_not_exist_is_refused_and_ends_the_connection(int code)
+    public void Unknown_operation_is_refused_and_closes_the_connection(int code)
     {
         TestClient client = _driver.Connect();
         Zxid last = _driver.Replica.LastProcessed;
@@ -117,7 +117,7 @@ public sealed class HostileFramesTests
     [Theory]
     [InlineData(false, ErrorCode.ReconfigDisabled)]
     [InlineData(true, ErrorCode.Unimplemented)]
-    public void A_lone_server_is_not_reconfigured_and_the_attempt_takes_a_zxid(bool enabled, ErrorCode expected)
+    public void Reconfig_on_a_standalone_server_fails_and_consumes_a_zxid(bool enabled, ErrorCode expected)
     {
         var driver = new ReplicaDriver(new ReplicaOptions { Rules = new WriteRules { ReconfigEnabled = enabled } });
         TestClient client = driver.Connect();
@@ -128,7 +128,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void Without_SASL_a_token_is_answered_at_once_with_none_and_something_else_closes()
+    public void Without_SASL_a_token_gets_an_immediate_empty_reply_and_a_null_token_closes_the_connection()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -154,7 +154,7 @@ public sealed class HostileFramesTests
 
     [Theory]
     [MemberData(nameof(Codes))]
-    public void A_request_that_ends_early_is_refused_without_a_zxid_and_the_connection_stays(OpCode code)
+    public void Truncated_request_is_refused_without_a_zxid_and_the_connection_stays_open(OpCode code)
     {
         TestClient client = _driver.Connect();
         Zxid last = _driver.Replica.LastProcessed;
@@ -164,7 +164,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void Bytes_behind_a_request_are_ignored()
+    public void Trailing_bytes_after_a_request_are_ignored()
     {
         TestClient client = _driver.Connect();
         client.SendFrame([.. Frame(OpCode.Exists, new ExistsRequest("/", false)), 1, 2, 3]);

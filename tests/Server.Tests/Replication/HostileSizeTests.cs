@@ -6,7 +6,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Small requests that ask for something enormous. None may cost more than its connection.</summary>
+/// <summary>Small requests that would produce huge responses or transactions. At worst, they close their own connection.</summary>
 public sealed class HostileSizeTests
 {
     private const int Megabyte = 1 << 20;
@@ -26,7 +26,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Names_count_in_the_size_of_an_answer_too()
+    public void Child_names_count_toward_the_size_limit_of_a_multi_read()
     {
         TestClient client = _driver.Connect();
         client.Made("/parent");
@@ -38,7 +38,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void A_reply_that_no_buffer_could_hold_is_refused_and_leaves_no_watch()
+    public void Reply_over_the_output_limit_is_refused_and_sets_no_watch()
     {
         var driver = new ReplicaDriver(_driver.Options with { MaxOutputBytes = 10_000 });
         TestClient client = driver.Connect();
@@ -58,7 +58,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Large_replies_to_reads_behind_one_write_end_their_connection_alone()
+    public void Excessive_replies_queued_after_a_write_close_only_their_connection()
     {
         var driver = new ReplicaDriver(_driver.Options with { MaxPileBytes = 4 * Megabyte });
         TestClient other = driver.Connect();
@@ -81,7 +81,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void A_large_reply_behind_a_write_is_no_reason_to_end_a_connection()
+    public void Single_large_reply_after_a_write_does_not_close_the_connection()
     {
         TestClient client = _driver.Connect();
         client.Made("/large", data: new byte[900_000]);
@@ -97,7 +97,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void The_end_of_a_session_fits_into_a_log_entry_even_if_it_once_owned_more_than_it_may_now()
+    public void Session_close_fits_in_one_log_entry_even_if_its_ephemerals_exceed_the_current_limit()
     {
         var lenient = new ReplicaDriver(_driver.Options with { MaxEphemeralBytes = long.MaxValue });
         TestClient client = lenient.Connect();
@@ -114,7 +114,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void An_access_list_of_own_identities_does_not_grow_without_bound()
+    public void Expansion_of_an_auth_ACL_is_bounded()
     {
         TestClient client = _driver.Connect();
         for (int i = 0; i < 50; i++)
@@ -140,7 +140,7 @@ public sealed class HostileSizeTests
     [InlineData(OpCode.SetData)]
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.Auth)]
-    public void Text_that_is_no_text_costs_no_more_than_any_other(OpCode code)
+    public void Invalid_UTF8_causes_only_bounded_allocations(OpCode code)
     {
         const int Size = 900_000;
         TestClient client = _driver.Connect();
@@ -152,12 +152,12 @@ public sealed class HostileSizeTests
         long before = GC.GetAllocatedBytesForCurrentThread();
         client.SendFrame(frame);
 
-        // The driver's own copy and the answer are in it.
+        // The bound includes the driver's own copy and the response.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16L * Size);
     }
 
     [Fact]
-    public void Credentials_without_end_are_refused()
+    public void Too_many_credentials_close_the_connection()
     {
         TestClient client = _driver.Connect();
         int accepted = 0;

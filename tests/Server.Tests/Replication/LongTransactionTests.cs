@@ -5,8 +5,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication;
 
 /// <summary>
-/// No request makes a transaction that somebody would not read: a member that does not take it leaves its leader, and a server of Apache's
-/// does not start with it.
+/// No request may produce a transaction that is too long to read. A follower would leave its leader, and an Apache server would fail to
+/// start.
 /// </summary>
 public sealed class LongTransactionTests
 {
@@ -20,7 +20,7 @@ public sealed class LongTransactionTests
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.SetAcl)]
     [InlineData(OpCode.Multi)]
-    public void An_identity_that_is_no_text_counts_as_long_as_it_is_written(OpCode code)
+    public void Identity_with_invalid_UTF8_counts_at_its_encoded_length(OpCode code)
     {
         TestClient client = _driver.Connect();
         client.Made("/there");
@@ -57,21 +57,21 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Data_counts_with_the_access_list()
+    public void Data_and_ACL_count_together_toward_the_transaction_limit()
     {
         TestClient client = LongNamed(60_000);
         Acl[] list = [.. Enumerable.Range(1, 23).Select(static bits => new Acl((Permissions)bits, "auth", ""))];
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/n", new byte[1_000_000], acl: list).Error);
         Assert.Equal(ErrorCode.Ok, client.Create("/n", acl: list).Error);
 
-        // Where the lists leave too little for something else, they are the cause as well.
+        // The ACLs are also blamed when they leave too little space for another operation.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/m", list), new MultiOperation(OpCode.SetData, "/n", new byte[1_000_000]));
         Assert.Equal([ErrorCode.Ok, ErrorCode.InvalidAcl], results.Select(static result => result.Error));
         EverybodyReadsTheLog();
     }
 
     [Fact]
-    public void Twenty_thousand_small_creates_fit_unless_a_long_identity_stands_in_each()
+    public void Twenty_thousand_small_creates_fit_unless_each_has_a_long_identity()
     {
         TestClient client = LongNamed(1000);
         Assert.Contains(
@@ -84,7 +84,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void The_smallest_parts_that_fill_a_request_fit()
+    public void Full_size_multi_of_checks_fits_in_one_transaction()
     {
         TestClient client = _driver.Connect();
         MultiRequest checks = new([.. Enumerable.Repeat(new MultiOperation(OpCode.Check, "/", Version: -1), 58_000)]);
@@ -94,7 +94,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void A_multi_that_fails_late_has_room_for_all_its_errors()
+    public void Multi_that_fails_late_fits_in_one_transaction_with_all_its_errors()
     {
         TestClient client = LongNamed(60_000);
         for (int count = 31; count < 35; count++)
@@ -110,7 +110,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void What_is_refused_would_have_been_too_long()
+    public void Create_is_refused_only_close_to_the_transaction_limit()
     {
         const int Longest = 4096;
         ReplicaDriver driver = new(_driver.Options with { MaxBufferBytes = Longest });

@@ -85,7 +85,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void Pipelined_writes_are_judged_against_what_is_on_its_way()
+    public void Pipelined_writes_are_validated_against_uncommitted_changes()
     {
         _client.Send(OpCode.Create, new CreateRequest("/p", [], Acl.Open, CreateMode.Persistent));
         _other.Send(OpCode.Create, new CreateRequest("/p/c", [], Acl.Open, CreateMode.Persistent));
@@ -99,7 +99,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void A_refusal_waits_for_its_turn_too()
+    public void Error_replies_keep_their_request_order()
     {
         int first = _client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         int cut = _client.Send(OpCode.Create, default(EmptyRecord));
@@ -119,7 +119,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void Credentials_overtake_what_waits_and_count_from_their_arrival()
+    public void Auth_reply_overtakes_pending_writes_and_the_identity_applies_only_to_later_requests()
     {
         _client.Send(OpCode.Create, new CreateRequest("/mine", [], Acl.Creator, CreateMode.Persistent));
         int auth = _client.Send(OpCode.Auth, new AuthPacket(0, "digest", "u:p"u8.ToArray()));
@@ -130,7 +130,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void What_a_lost_connection_has_asked_for_is_carried_out_without_a_reply()
+    public void Write_from_a_lost_connection_is_applied_without_a_reply()
     {
         _client.Send(OpCode.SetData, new SetDataRequest("/a", [5], -1));
         _client.Send(OpCode.GetData, new GetDataRequest("/a", false));
@@ -142,6 +142,6 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void The_disk_cannot_confirm_what_was_never_proposed() =>
+    public void Persisting_a_zxid_that_was_never_proposed_violates_an_invariant() =>
         Assert.Throws<InvariantException>(() => _driver.Persist(new Zxid(_driver.Log.Count + 1)));
 }

@@ -3,13 +3,13 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>What happens between a decision and its moment: the disk is slow, and the world goes on.</summary>
+/// <summary>Races between a decision and its commit while the disk is slow.</summary>
 public sealed class OvertakenTests
 {
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void A_session_that_comes_back_finds_what_it_wrote_over_its_last_connection()
+    public void Resumed_session_sees_the_writes_of_its_previous_connection()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -27,7 +27,7 @@ public sealed class OvertakenTests
     }
 
     [Fact]
-    public void A_session_that_ends_while_its_client_comes_back_is_refused()
+    public void Session_that_expires_while_it_is_being_resumed_is_refused()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -43,7 +43,7 @@ public sealed class OvertakenTests
     }
 
     [Fact]
-    public void Of_two_connections_that_come_back_for_one_session_the_second_gets_it()
+    public void Second_of_two_connections_that_resume_a_session_gets_it()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -59,7 +59,7 @@ public sealed class OvertakenTests
     }
 
     [Fact]
-    public void A_client_that_leaves_while_it_comes_back_leaves_its_session_to_time()
+    public void Session_expires_normally_if_its_client_disconnects_while_resuming()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -77,14 +77,14 @@ public sealed class OvertakenTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_reaper_spares_what_has_come_to_stand_in_a_containers_place(bool container)
+    public void Reaper_does_not_delete_a_znode_that_replaced_an_empty_container(bool container)
     {
         TestClient client = _driver.Connect(timeout: 40_000);
         client.Call(OpCode.CreateContainer, new CreateRequest("/parent", [], Acl.Open, CreateMode.Container));
         client.Made("/parent/child");
         client.Delete("/parent/child");
 
-        // The reaper decides in the same turn, before the disk has the client's word.
+        // The reaper runs in the same iteration, before the client's writes are durable.
         _driver.Now += 61_000;
         _driver.Turn(() =>
         {

@@ -2,7 +2,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>A multi of checks, from which the holders of locks learn that a quorum knows them, is taken while the disk is full.</summary>
+/// <summary>
+/// A probe is a multi of checks with which a lock holder confirms its session with a quorum. It is accepted even while the disk is full.
+/// </summary>
 public sealed class ProbeTests
 {
     private static readonly MultiOperation NeverMatches = new(OpCode.Check, "/", Version: -2);
@@ -10,7 +12,7 @@ public sealed class ProbeTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void It_is_answered_as_ever_but_only_six_times_within_the_sessions_timeout()
+    public void Probe_on_a_full_disk_is_limited_to_six_per_session_timeout()
     {
         TestClient client = _driver.Connect(timeout: 12_000);
         TestClient other = _driver.Connect(timeout: 12_000);
@@ -30,7 +32,7 @@ public sealed class ProbeTests
     [Theory]
     [InlineData(4_000)]
     [InlineData(40_000)]
-    public void Whoever_holds_a_session_may_send_as_many_as_that_takes(int timeout)
+    public void Five_probes_per_session_timeout_are_always_accepted(int timeout)
     {
         TestClient client = _driver.Connect(timeout: timeout);
         _driver.Replica.SetDiskReserve(true);
@@ -42,7 +44,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public void A_longer_timeout_negotiated_anew_makes_them_no_rarer()
+    public void Renegotiating_a_longer_timeout_does_not_lower_the_probe_rate()
     {
         TestClient client = _driver.Connect(timeout: 4_000);
         TestClient again = _driver.Accept();
@@ -56,7 +58,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public void Whatever_changes_a_znode_or_is_long_is_refused()
+    public void Multi_that_writes_or_has_too_many_checks_is_not_a_probe()
     {
         TestClient client = _driver.Connect();
         _driver.Replica.SetDiskReserve(true);
@@ -65,7 +67,7 @@ public sealed class ProbeTests
         Assert.Equal(ErrorCode.NotReadOnly, client.Multi(NeverMatches, NeverMatches, NeverMatches, NeverMatches).Error);
         Assert.Equal(logged, _driver.Log.Count);
 
-        // They do not count.
+        // The refused requests do not count toward the rate limit.
         Assert.Equal(ErrorCode.BadVersion, Answer(client));
     }
 

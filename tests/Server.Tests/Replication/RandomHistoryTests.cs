@@ -4,9 +4,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>
-/// Long random histories with a disk that is behind: what was planned, what was applied and what a restart replays must be one tree.
-/// </summary>
+/// <summary>Long random histories on a lagging disk. The planned, applied and replayed trees must be identical.</summary>
 public sealed class RandomHistoryTests
 {
     private static readonly string[] Names = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/x", "/b/x/1"];
@@ -18,7 +16,7 @@ public sealed class RandomHistoryTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void Plan_tree_and_replay_agree(int seed)
+    public void Planned_applied_and_replayed_trees_agree(int seed)
     {
         var random = new Random(seed);
         var driver = new ReplicaDriver(new ReplicaOptions
@@ -143,7 +141,7 @@ public sealed class RandomHistoryTests
         Assert.Equal(state.Tree.Acls.Count, recovered.Tree.Acls.Count);
         Assert.Equal(state.Tree.ApproximateDataSize, recovered.Tree.ApproximateDataSize);
 
-        // The plan of the last successful transaction is what the tree became.
+        // The digest planned for the last successful transaction matches the applied tree.
         Assert.Equal(driver.Transactions.Last(static transaction => transaction.Digest is not null).Digest, state.Tree.Digest);
         foreach (long owner in state.Tree.Indexes.SessionsWithEphemerals())
             Assert.True(state.Sessions.TryGet(owner, out _), $"a ghost of session 0x{owner:x}");

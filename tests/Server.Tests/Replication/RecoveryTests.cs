@@ -19,14 +19,14 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Whatever_is_pipelined_plans_the_digests_that_applying_gives()
+    public void Pipelined_writes_plan_the_digests_that_applying_them_produces()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
         Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
     }
 
     [Fact]
-    public void Sessions_live_on_with_their_full_timeout()
+    public void Recovered_session_gets_its_full_timeout()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect(timeout: 8000);
@@ -115,7 +115,7 @@ public sealed class RecoveryTests
         List<string> expected = SnapshotBytes.Describe(driver.Replica.State.Tree);
         Assert.Equal(0, driver.Recover().DigestMismatches);
 
-        // A fuzzy snapshot: the final tree under the name of an earlier zxid, as Apache writes them.
+        // Simulates an Apache fuzzy snapshot: the final tree, labeled with an earlier zxid.
         for (int cut = 0; cut <= driver.Log.Count; cut += Math.Max(1, driver.Log.Count / 6))
         {
             byte[] snapshot = SnapshotBytes.Of(driver.Replica.BeginSnapshot());
@@ -127,7 +127,7 @@ public sealed class RecoveryTests
 
         return true;
 
-        // Replaying a delete and a create again gives a znode new numbers of children, never fewer znodes or other data.
+        // Replaying a delete and a create can change a znode's child counters, but not its path, data or ACL.
         static List<string> Essence(List<string> lines) => lines.ConvertAll(line => string.Join(' ', line.Split(' ').Take(3)));
     }
 

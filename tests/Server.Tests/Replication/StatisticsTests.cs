@@ -9,7 +9,7 @@ public sealed class StatisticsTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void A_fresh_server_shows_Apaches_figures()
+    public void New_server_reports_the_same_statistics_as_Apache()
     {
         ReplicaStatistics statistics = _driver.Replica.Statistics;
         Assert.Equal((5, 44L, 0, 0, 0), (statistics.NodeCount, statistics.ApproximateDataSize, statistics.WatchCount, statistics.EphemeralCount, statistics.SessionCount));
@@ -42,7 +42,7 @@ public sealed class StatisticsTests
         _driver.Now += 30;
         _driver.Persist();
         client.Send(OpCode.Ping, default(EmptyRecord));
-        // The opening of the session counts too, as at Apache.
+        // Creating the session counts as a request, as in Apache.
         Summary latency = _driver.Replica.Statistics.Latency;
         Assert.Equal((0L, 30L, 15d, 4L), (latency.Min, latency.Max, latency.Average, latency.Count));
         LinkStatistics link = client.Link.Statistics;
@@ -51,7 +51,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void Credentials_are_packets_and_no_requests()
+    public void Auth_and_SASL_frames_count_as_packets_but_not_as_requests()
     {
         TestClient client = _driver.Connect();
         client.Made("/a");
@@ -65,7 +65,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void A_link_tells_its_session_and_timeout()
+    public void Link_exposes_its_session_id_and_timeout()
     {
         TestClient client = _driver.Accept("10.1.2.3");
         Assert.Equal((0L, 0), (client.Link.SessionId, client.Link.SessionTimeoutMilliseconds));
@@ -75,7 +75,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void The_outbox_names_each_link_once()
+    public void Outbox_lists_each_dirty_link_once()
     {
         TestClient client = _driver.Connect();
         _driver.Replica.BeginTurn(new ReplicaTime(_driver.Now, _driver.Wall));

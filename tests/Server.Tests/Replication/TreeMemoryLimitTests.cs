@@ -36,7 +36,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void Everything_that_does_not_grow_the_tree_continues()
+    public void Requests_that_do_not_grow_the_tree_succeed_at_the_limit()
     {
         TestClient client = Full();
 
@@ -86,7 +86,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void The_size_includes_each_ACL_once_and_returns_to_where_it_was()
+    public void Tree_size_counts_a_shared_ACL_once_and_shrinks_back_after_deletes()
     {
         TestClient client = _server.Connect();
         long empty = TreeBytes;
@@ -115,7 +115,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void The_log_warns_early_and_reports_rejections_and_relief()
+    public void Log_warns_before_the_limit_and_reports_rejections_and_recovery()
     {
         using FakeLoggerProvider lines = new();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(lines));
@@ -138,7 +138,7 @@ public sealed class TreeMemoryLimitTests
     [InlineData(0L, long.MaxValue)]
     [InlineData(32L << 20, 4L << 20)]
     [InlineData(1087L << 20, 341L << 20)]
-    public void The_setting_determines_the_limit_of_the_tree(long limit, long tree) =>
+    public void MemoryLimit_determines_the_size_limit_of_the_tree(long limit, long tree) =>
         Assert.Equal(tree, new CoordinationServerOptions { MemoryLimit = limit }.MemoryBudget.TreeBytes);
 
     /// <summary>Fills the tree to the last byte.</summary>

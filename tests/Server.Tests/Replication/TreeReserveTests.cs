@@ -40,7 +40,7 @@ public sealed class TreeReserveTests
 
     /// <summary>A client that keeps creating znodes with their parents leaves containers that never get a child.</summary>
     [Fact]
-    public void A_session_that_keeps_trying_leaves_room_for_the_others()
+    public void Session_that_uses_up_its_share_leaves_the_rest_of_the_reserve_for_others()
     {
         Assert.InRange(TakeShare(_client, "/a"), 10, 40);
         Assert.InRange(TreeBytes - Limit, 1, Reserve / 16);
@@ -49,7 +49,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void Deleted_znodes_and_failed_multis_cost_no_share()
+    public void Deleted_znodes_and_failed_multis_do_not_use_the_sessions_share()
     {
         TestClient other = _server.Connect();
         MultiOperation create = new(OpCode.Create, "/lock", new byte[1000], Acl.Open, CreateMode.Ephemeral);

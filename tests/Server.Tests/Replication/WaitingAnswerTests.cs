@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Reads that waited behind a write are answered in shares, and what comes behind them waits for them.</summary>
+/// <summary>Reads queued after a write are answered within a budget per iteration, and later requests wait for them.</summary>
 public sealed class WaitingAnswerTests : IAnswerShare
 {
     private readonly ReplicaDriver _driver = new();
@@ -23,7 +23,7 @@ public sealed class WaitingAnswerTests : IAnswerShare
     bool IAnswerShare.TryTake(ClientLink link, int length) => _share-- > 0;
 
     [Fact]
-    public void Answers_come_in_shares_and_in_order_and_show_nothing_that_was_written_behind_them()
+    public void Queued_reads_are_answered_in_order_over_several_iterations_without_seeing_later_writes()
     {
         List<int> sent = [_client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1))];
         for (int i = 0; i < 5; i++)
@@ -53,7 +53,7 @@ public sealed class WaitingAnswerTests : IAnswerShare
     }
 
     [Fact]
-    public void A_request_that_comes_while_answers_are_left_stands_behind_them()
+    public void New_request_waits_for_earlier_unanswered_reads()
     {
         _client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         int first = _client.Send(OpCode.Exists, new ExistsRequest("/a", false));
@@ -67,7 +67,7 @@ public sealed class WaitingAnswerTests : IAnswerShare
     }
 
     [Fact]
-    public void Nobody_is_held_up_by_answers_left_to_a_connection_that_has_gone()
+    public void Unanswered_reads_of_a_closed_connection_do_not_block_other_clients()
     {
         _client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         _client.Send(OpCode.Exists, new ExistsRequest("/a", false));
@@ -83,7 +83,7 @@ public sealed class WaitingAnswerTests : IAnswerShare
     }
 
     [Fact]
-    public void Counting_a_large_subtree_ends_a_turn()
+    public void Counting_a_large_subtree_ends_the_iteration()
     {
         _driver.AutoPersist = true;
         for (int i = 0; i < 11; i++)
@@ -105,7 +105,7 @@ public sealed class WaitingAnswerTests : IAnswerShare
         Assert.Equal(6, _client.Waiting);
     }
 
-    /// <summary>As many turns as it takes, each with a share.</summary>
+    /// <summary>Runs iterations with this budget until all queued reads are answered, and returns their number.</summary>
     private int Turns(int share)
     {
         int turns = 0;

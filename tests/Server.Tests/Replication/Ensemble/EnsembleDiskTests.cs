@@ -4,8 +4,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// Members whose disk is nearly full: they leave the work to the others as long as these are a quorum, and when they are none, writes are
-/// refused and sessions live on.
+/// Members with a nearly full disk suspend themselves while the others form a quorum. If the others cannot, writes are refused and sessions
+/// continue.
 /// </summary>
 public sealed class EnsembleDiskTests
 {
@@ -13,7 +13,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_follower_without_room_rests_and_comes_back_with_everything(int seed)
+    public void Follower_with_a_full_disk_is_suspended_and_catches_up_when_space_is_freed(int seed)
     {
         ScriptedEnsemble world = new(seed);
         ScriptedMember full = world.Followers[seed % 2];
@@ -37,7 +37,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_leader_without_room_hands_over_and_then_rests(int seed)
+    public void Leader_with_a_full_disk_transfers_leadership_and_is_suspended(int seed)
     {
         ScriptedEnsemble world = new(seed, historyBytes: 1 << 20);
         ScriptedMember full = world.Leader;
@@ -56,7 +56,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Without_a_quorum_of_room_writes_are_refused_everywhere_and_sessions_come_and_go(int seed)
+    public void Writes_are_refused_but_sessions_work_if_no_quorum_has_free_space(int seed)
     {
         ScriptedEnsemble world = new(seed);
         Dictionary<ScriptedMember, TestClient> clients = world.Members.ToDictionary(static member => member, static member => member.Connect());
@@ -68,7 +68,7 @@ public sealed class EnsembleDiskTests
             member.Turn(static replica => replica.SetDiskReserve(true));
         world.Pass(3_000);
 
-        // One of the two may have had the time to rest before the other one was full, and is needed no more than that.
+        // One of the two may have been suspended before the other's disk filled, and the quorum does not need it.
         ScriptedMember[] serving = [.. world.Members.Where(static member => member.Replica!.IsServing)];
         Assert.True(serving.Length >= 2);
         Zxid end = world.Leader.Replica!.Ensemble!.History.Last;
@@ -81,7 +81,7 @@ public sealed class EnsembleDiskTests
             Assert.Equal(ErrorCode.Ok, client.Exists("/a").Error);
             Assert.Equal(end, world.Leader.Replica!.Ensemble!.History.Last);
 
-            // What the holder of a lock proves its session by needs a quorum's word.
+            // The probe with which a lock holder confirms its session must still go through the quorum.
             Assert.Equal(ErrorCode.BadVersion, Assert.Single(client.MultiResults(new MultiOperation(OpCode.Check, "/", Version: -2))).Error);
             Assert.NotEqual(end, world.Leader.Replica!.Ensemble!.History.Last);
             TestClient passing = member.Connect();
@@ -96,7 +96,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void One_that_rests_comes_back_when_it_is_needed(int seed)
+    public void Suspended_member_rejoins_when_the_quorum_needs_it(int seed)
     {
         ScriptedEnsemble world = new(seed);
         world.Leader.Connect().Made("/a");
@@ -107,7 +107,7 @@ public sealed class EnsembleDiskTests
         world.Crash(dead);
         world.Until(() => full.Replica!.IsServing, "it is back");
 
-        // It may be a restart, and for so long the reserve has to do. Who stays away longer is gone.
+        // The crashed member may only be restarting, so writes use the reserve for a limited time.
         world.Pass(1_000);
         Assert.Equal("/during", full.Connect().Made("/during"));
         world.Pass(2_000);
@@ -120,10 +120,10 @@ public sealed class EnsembleDiskTests
         Assert.Equal("/b", dead.Connect().Made("/b"));
     }
 
-    /// <summary>The leader's election port cannot be reached for a moment, and one that rests takes that for the leader's end.</summary>
+    /// <summary>The leader's election port is briefly unreachable, and the suspended member assumes that the leader has failed.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void One_that_wakes_for_nothing_gets_nothing_of_what_it_missed(int seed)
+    public void Suspended_member_that_wakes_needlessly_receives_no_entries(int seed)
     {
         ScriptedEnsemble world = new(seed, historyBytes: seed % 2 == 0 ? 4000 : 1 << 20);
         ScriptedMember full = world.Followers[seed % 2];
@@ -143,10 +143,10 @@ public sealed class EnsembleDiskTests
         Assert.Equal(ErrorCode.Ok, full.Connect().Exists("/n49").Error);
     }
 
-    /// <summary>With one of three at rest, the leader has just the other one.</summary>
+    /// <summary>With one of three members suspended, the leader has only one follower.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_link_lost_beside_one_that_rests_costs_no_election(int seed)
+    public void Briefly_lost_link_causes_no_election_while_a_member_is_suspended(int seed)
     {
         ScriptedEnsemble world = new(seed);
         ScriptedMember full = world.Followers[seed % 2];
@@ -163,10 +163,10 @@ public sealed class EnsembleDiskTests
         Assert.Equal((true, true, epoch), (leader.IsLeading, full.Replica!.Status.IsResting, leader.Replica!.Status.Epoch));
     }
 
-    /// <summary>Whatever disks fill up and empty in whatever order: trees stay equal, and in the end all serve.</summary>
+    /// <summary>The trees must stay equal throughout, and all members must serve at the end.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Disks_that_fill_and_empty_at_random_leave_an_ensemble_that_serves(int seed)
+    public void Ensemble_serves_after_disks_fill_and_empty_at_random(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: seed % 2 == 0 ? 3 : 5, observers: seed % 3);
         Random chance = new(seed);
@@ -194,7 +194,7 @@ public sealed class EnsembleDiskTests
         Assert.True(written > 0);
     }
 
-    /// <summary>Null if the server sends the client away.</summary>
+    /// <summary>Opens a session, or returns null if the server rejects the connection.</summary>
     private static TestClient? TryConnect(ScriptedEnsemble world, ScriptedMember member)
     {
         TestClient client = member.Accept();

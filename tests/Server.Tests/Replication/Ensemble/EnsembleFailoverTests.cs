@@ -5,14 +5,14 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Clients over changes of leader, and servers that come back with what nobody else has.</summary>
+/// <summary>Clients during a change of leader, and servers that rejoin with uncommitted entries.</summary>
 public sealed class EnsembleFailoverTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ProofScale.Of(8, 20, 20))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Clients_of_the_followers_stay_when_the_leader_dies(int seed)
+    public void Clients_of_followers_stay_connected_when_the_leader_dies(int seed)
     {
         ScriptedEnsemble world = new(seed);
         ScriptedMember dead = world.Leader;
@@ -33,9 +33,11 @@ public sealed class EnsembleFailoverTests
         Assert.Equal(ErrorCode.Ok, dead.Connect().Exists("/after-1").Error);
     }
 
-    /// <summary>It tells nobody which sessions have gone on elsewhere: a late write of theirs would be carried out under the next leader.</summary>
+    /// <summary>
+    /// An Apache leader does not announce session moves, so the next leader would apply a late write from a moved session's old connection.
+    /// </summary>
     [Fact]
-    public void When_a_leader_of_Apaches_is_gone_clients_have_to_come_back_with_their_sessions()
+    public void Clients_must_reconnect_when_an_Apache_leader_dies()
     {
         ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
         ScriptedMember[] followers = world.Followers;
@@ -52,7 +54,7 @@ public sealed class EnsembleFailoverTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Who_has_a_write_on_its_way_is_cut_off_and_what_was_acknowledged_stays(int seed)
+    public void Failover_disconnects_clients_with_writes_in_flight_and_keeps_acknowledged_writes(int seed)
     {
         ScriptedEnsemble world = new(seed);
         ScriptedMember dead = world.Leader;
@@ -93,7 +95,7 @@ public sealed class EnsembleFailoverTests
     }
 
     [Fact]
-    public void A_leader_without_a_quorum_acknowledges_nothing_and_sends_its_clients_away_in_time()
+    public void Leader_without_a_quorum_acknowledges_nothing_and_disconnects_its_clients_in_time()
     {
         ScriptedEnsemble world = new();
         ScriptedMember alone = world.Leader;
@@ -123,7 +125,7 @@ public sealed class EnsembleFailoverTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Leadership_is_handed_over_under_clients_that_stay(int seed)
+    public void Clients_stay_connected_during_a_leadership_transfer(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient[] clients = [.. world.Members.Select(static member => member.Connect())];
@@ -139,7 +141,7 @@ public sealed class EnsembleFailoverTests
     }
 
     [Fact]
-    public void What_learners_send_while_leadership_is_handed_over_is_kept_up_to_a_bound()
+    public void Forwarded_requests_are_queued_up_to_a_limit_during_a_leadership_transfer()
     {
         ScriptedEnsemble world = new(maxHeldBytes: 3000);
         ScriptedMember leader = world.Leader;
@@ -159,7 +161,7 @@ public sealed class EnsembleFailoverTests
     }
 
     [Fact]
-    public void A_handshake_waits_for_the_leader_to_come()
+    public void Handshake_waits_for_a_new_leader()
     {
         ScriptedEnsemble world = new();
         ScriptedMember follower = world.Followers[0];
@@ -174,7 +176,7 @@ public sealed class EnsembleFailoverTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void What_a_deposed_leader_alone_has_logged_is_gone_when_it_comes_back(int seed)
+    public void Entry_logged_only_by_a_deposed_leader_is_discarded_when_it_rejoins(int seed)
     {
         ScriptedEnsemble world = new(seed);
         ScriptedMember deposed = world.Leader;
@@ -187,7 +189,7 @@ public sealed class EnsembleFailoverTests
         world.Until(() => others.Count(static member => member.IsLeading) == 1 && !deposed.IsLeading && !deposed.IsDiskBusy, "another leads");
         Assert.Contains(deposed.Log, entry => entry.Zxid > others[0].Log[^1].Zxid || entry.Zxid.Epoch < others[0].Replica!.Status.Epoch);
 
-        // Its tree holds the lost write now, as it holds all of its log; it may not be served before that is gone.
+        // After the restart its tree contains the whole log, including the lost write, so it must not serve until that is truncated.
         world.Crash(deposed);
         TestClient survivor = others.Single(static member => member.IsLeading).Connect();
         survivor.Made("/new");
@@ -200,7 +202,7 @@ public sealed class EnsembleFailoverTests
     }
 
     [Fact]
-    public void Clients_of_a_server_whose_tree_is_replaced_come_back_and_are_told_what_they_missed()
+    public void Client_reconnects_after_a_snapshot_install_and_receives_the_missed_watch_event()
     {
         ScriptedEnsemble world = new();
         ScriptedMember away = world.Followers[0];
@@ -225,9 +227,9 @@ public sealed class EnsembleFailoverTests
         Assert.Equal(ErrorCode.Ok, again.Next().Error);
     }
 
-    /// <summary>Its quorum does not wait for its tree, and so neither do the clients of its followers.</summary>
+    /// <summary>The new leader's followers serve clients before the leader has applied all committed entries.</summary>
     [Fact]
-    public void What_is_asked_of_a_new_leader_before_it_has_applied_everything_is_answered_when_it_has()
+    public void Requests_to_a_new_leader_are_answered_once_it_has_applied_all_commits()
     {
         ScriptedEnsemble world = new();
         ScriptedMember former = world.Leader;
@@ -238,7 +240,7 @@ public sealed class EnsembleFailoverTests
         TestClient slow = next.Connect();
         world.Settle();
 
-        // A read that waits for its share holds up the write behind it.
+        // A read that waits for its output budget blocks the write after it.
         next.Replica!.AnswerShare = new NoShare();
         slow.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         slow.Send(OpCode.Exists, new ExistsRequest("/a", false));

@@ -4,14 +4,14 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>An orderly change of leader: nobody is cut off, and whatever is asked meanwhile is done once, in order.</summary>
+/// <summary>During a graceful leadership transfer, no client is disconnected and every request is executed once, in order.</summary>
 public sealed class EnsembleHandOverTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ProofScale.Of(10, 30, 30))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Requests_under_way_are_carried_out_once_and_no_client_is_cut_off(int seed)
+    public void Requests_in_flight_are_executed_once_and_no_client_is_disconnected(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 3, observers: 1, historyBytes: 1 << 20);
         Busy busy = new(world, new Random(seed));
@@ -35,7 +35,7 @@ public sealed class EnsembleHandOverTests
     [InlineData(67)] // In these runs, the other followers get the commit before the successor does.
     [InlineData(98)]
     [InlineData(155)]
-    public void A_leader_that_is_removed_cuts_nobody_off_either(int seed)
+    public void Removing_the_leader_disconnects_no_client(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 4, historyBytes: 1 << 20, spares: 0);
         Busy busy = new(world, new Random(seed));
@@ -51,7 +51,7 @@ public sealed class EnsembleHandOverTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void What_is_left_over_waits_for_whoever_leads_in_the_end(int seed)
+    public void Pending_requests_are_answered_by_the_next_leader_if_the_successor_crashes(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 5, historyBytes: 1 << 20);
         Busy busy = new(world, new Random(seed));
@@ -64,9 +64,11 @@ public sealed class EnsembleHandOverTests
         busy.Finish();
     }
 
-    /// <summary>He has asked the successor, and the leader has not answered: its own disk lacks what it has proposed.</summary>
+    /// <summary>
+    /// The client reconnects to the successor. The leader has not answered the revalidation, because its own disk lacks its proposals.
+    /// </summary>
     [Fact]
-    public void Whoever_comes_back_during_a_hand_over_waits_for_nobodys_write()
+    public void Session_resumed_during_a_transfer_does_not_wait_for_another_sessions_write()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -87,9 +89,9 @@ public sealed class EnsembleHandOverTests
         Assert.Equal("/b", back.Made("/b"));
     }
 
-    /// <summary>The leader was about to let him in itself, and asks the next one for him.</summary>
+    /// <summary>The leader was about to revalidate the session itself, and must now ask its successor.</summary>
     [Fact]
-    public void Whoever_comes_back_to_a_leader_that_hands_over_is_let_in_there_all_the_same()
+    public void Session_resumed_on_a_transferring_leader_is_accepted_after_the_transfer()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -110,9 +112,9 @@ public sealed class EnsembleHandOverTests
         Assert.Equal(CloseReason.None, back.Closed);
     }
 
-    /// <summary>Apache's servers stand still for good if a commit of theirs overtakes the answer to a sync that they asked for before.</summary>
+    /// <summary>An Apache server hangs permanently if the commit of its write overtakes the response to its earlier sync.</summary>
     [Fact]
-    public void What_an_Apache_server_has_asked_for_is_answered_in_order_after_a_hand_over_that_came_to_nothing()
+    public void Requests_of_an_Apache_follower_are_answered_in_order_after_a_failed_transfer()
     {
         ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
         ScriptedMember leader = world.Leader;

@@ -59,7 +59,7 @@ public sealed class EnsembleIdentityTests
     [Theory]
     [InlineData("x")]
     [InlineData("x", "y")]
-    public void A_clients_value_stays_if_no_identity_is_known_to_have_been_there(params string[] values)
+    public void Client_value_is_kept_if_the_znode_never_held_an_identity(params string[] values)
     {
         ScriptedEnsemble world = Start(values);
 

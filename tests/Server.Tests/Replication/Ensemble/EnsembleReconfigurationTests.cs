@@ -6,7 +6,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Members come, go, and change what they are for, under clients of the ensemble.</summary>
+/// <summary>Adding, removing and changing the role of members while clients are connected.</summary>
 public sealed class EnsembleReconfigurationTests
 {
     private const string ConfigPath = "/zookeeper/config";
@@ -15,7 +15,7 @@ public sealed class EnsembleReconfigurationTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_server_joins_and_counts_from_then_on(int seed)
+    public void Added_server_counts_toward_the_quorum(int seed)
     {
         ScriptedEnsemble world = new(seed, spares: 1);
         TestClient client = world.Followers[0].Connect();
@@ -36,16 +36,19 @@ public sealed class EnsembleReconfigurationTests
             Assert.Equal((next.Version, null), (committed!.Version, proposed));
         }
 
-        // Three of four are needed now, and the new one is as good as the others.
+        // The quorum is now three of four, including the new member.
         world.Crash(world.Followers.First(static member => member.Sid != 4));
         Assert.Equal("/a", client.Closed == CloseReason.None ? client.Made("/a") : world.Followers[0].Connect().Made("/a"));
         world.Crash(world.Followers.First(static member => member.Sid != 4));
         world.Until(() => !world.Members.Any(static member => member.IsLeading), "two of four lead nobody");
     }
 
-    /// <summary>The core ends the link of the leader that sends it; a broken invariant would end the server, and every start after that.</summary>
+    /// <summary>
+    /// This exception makes the core close the link to the sending leader. An invariant failure would stop the server, and every later
+    /// start too.
+    /// </summary>
     [Fact]
-    public void An_entry_with_members_that_are_none_is_the_fault_of_who_sends_it()
+    public void Entry_with_an_invalid_member_list_throws_a_configuration_exception()
     {
         byte[] text = Encoding.UTF8.GetBytes("server.1=a:1:2\nserver.2=b:1:2:observer\ngroup.1=1:2");
         using var entry = new FrameBuffer();
@@ -59,7 +62,7 @@ public sealed class EnsembleReconfigurationTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_leader_that_leaves_hands_over_and_no_write_fails(int seed)
+    public void Removed_leader_transfers_leadership_and_no_write_fails(int seed)
     {
         ScriptedEnsemble world = new(seed, spares: 0);
         ScriptedMember old = world.Leader;
@@ -72,7 +75,7 @@ public sealed class EnsembleReconfigurationTests
         world.Settle();
         Assert.Equal(PeerState.Following, old.Replica!.Status.State);
 
-        // It takes part no more: the other two do without it, and not one alone with it.
+        // The removed server has no vote: the other two work without it, and it cannot form a quorum with just one of them.
         world.Crash(old);
         Assert.Equal("/without", world.Leader.Connect().Made("/without"));
         old.Start();
@@ -83,7 +86,7 @@ public sealed class EnsembleReconfigurationTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Voters_and_observers_change_places(int seed)
+    public void Voter_can_become_an_observer_and_an_observer_a_voter(int seed)
     {
         ScriptedEnsemble world = new(seed, voters: 3, observers: 1, spares: 0);
         ScriptedMember voter = world.Followers[0];
@@ -102,7 +105,7 @@ public sealed class EnsembleReconfigurationTests
     }
 
     [Fact]
-    public void What_cannot_be_done_is_refused_in_Apaches_words()
+    public void Invalid_reconfiguration_is_refused_with_Apaches_error_code()
     {
         ScriptedEnsemble world = new(spares: 1);
         TestClient client = world.Leader.Connect();
@@ -117,11 +120,13 @@ public sealed class EnsembleReconfigurationTests
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4) with { ExpectedConfigId = version }).Error);
     }
 
-    /// <summary>In a request an escape is text. In what is logged it stands for a colon, and no member could read that.</summary>
+    /// <summary>
+    /// The escape is literal text in a request, but is parsed as a colon in the logged configuration, which no member could then read.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Members_whose_text_could_not_be_read_back_are_refused(bool throughFollower)
+    public void Member_list_that_would_not_parse_back_is_refused(bool throughFollower)
     {
         ScriptedEnsemble world = new(spares: 1);
         TestClient client = (throughFollower ? world.Followers[0] : world.Leader).Connect();
@@ -129,9 +134,9 @@ public sealed class EnsembleReconfigurationTests
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4)).Error);
     }
 
-    /// <summary>The list may grow by a request each time, but not beyond what a member reads.</summary>
+    /// <summary>Each request can add to the list, but the list must stay within the size that a member can read.</summary>
     [Fact]
-    public void A_list_of_members_that_nobody_could_read_is_refused()
+    public void Member_list_larger_than_the_buffer_limit_is_refused()
     {
         ScriptedEnsemble world = new(spares: 0, options: static options => options with { MaxBufferBytes = 4096 });
         TestClient client = world.Leader.Connect();
@@ -150,7 +155,7 @@ public sealed class EnsembleReconfigurationTests
     }
 
     [Fact]
-    public void A_second_change_waits_for_the_first()
+    public void Second_reconfiguration_is_refused_while_the_first_is_in_progress()
     {
         ScriptedEnsemble world = new(spares: 1);
         TestClient client = world.Leader.Connect();
@@ -170,7 +175,7 @@ public sealed class EnsembleReconfigurationTests
     }
 
     [Fact]
-    public void A_watch_on_the_configuration_fires_once_where_it_was_left()
+    public void Watch_on_the_configuration_fires_once_on_a_follower()
     {
         ScriptedEnsemble world = new(spares: 1);
         TestClient watcher = world.Followers[0].Connect();
@@ -183,7 +188,7 @@ public sealed class EnsembleReconfigurationTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_change_that_its_leader_did_not_live_to_commit_is_completed_or_gone(int seed)
+    public void Reconfiguration_interrupted_by_a_leader_crash_is_completed_or_discarded_everywhere(int seed)
     {
         ScriptedEnsemble world = new(seed, spares: 2);
         Random chance = new(seed);

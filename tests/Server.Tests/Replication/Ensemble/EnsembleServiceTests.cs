@@ -3,14 +3,14 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Clients of a leader and of its followers, while nothing fails.</summary>
+/// <summary>Client requests on a leader and its followers, without faults.</summary>
 public sealed class EnsembleServiceTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5, 6, 7, 8];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_write_at_a_follower_is_read_at_once_on_its_connection(int seed)
+    public void Write_on_any_member_is_immediately_readable_on_the_same_connection(int seed)
     {
         ScriptedEnsemble world = new(seed);
         foreach (ScriptedMember member in world.Members)
@@ -82,7 +82,7 @@ public sealed class EnsembleServiceTests
     }
 
     [Fact]
-    public void Refusals_of_the_leader_reach_the_client_of_a_follower()
+    public void Errors_from_the_leader_reach_the_client_of_a_follower()
     {
         ScriptedEnsemble world = new();
         TestClient client = world.Followers[0].Connect();
@@ -96,7 +96,7 @@ public sealed class EnsembleServiceTests
     }
 
     [Fact]
-    public void A_request_that_cannot_be_decoded_becomes_a_transaction_too()
+    public void Undecodable_request_on_a_follower_fails_without_blocking_the_next_one()
     {
         ScriptedEnsemble world = new();
         TestClient client = world.Followers[0].Connect();
@@ -105,7 +105,7 @@ public sealed class EnsembleServiceTests
     }
 
     [Fact]
-    public void Identities_travel_with_the_request()
+    public void Identities_are_forwarded_with_each_request()
     {
         ScriptedEnsemble world = new();
         ScriptedMember follower = world.Followers[0];

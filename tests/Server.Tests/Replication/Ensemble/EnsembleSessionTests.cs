@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Sessions that belong to the ensemble: they move, are kept alive through any member, and end everywhere at one zxid.</summary>
+/// <summary>Sessions in an ensemble move between members, are kept alive through any member, and end at the same zxid everywhere.</summary>
 public sealed class EnsembleSessionTests
 {
     private const int Timeout = 1000;
@@ -31,7 +31,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void A_session_moves_to_the_leader_and_away_from_it()
+    public void Session_can_move_from_the_leader_to_a_follower_and_back()
     {
         ScriptedEnsemble world = new();
         TestClient atLeader = world.Leader.Connect();
@@ -50,15 +50,15 @@ public sealed class EnsembleSessionTests
         Assert.Equal(1, again.Stat("/a").Version);
     }
 
-    /// <summary>The server that it comes to has kept the connection, and the next leader has never heard where anybody is.</summary>
-    /// <param name="isOrderly">Whether leadership is handed over; else the leader dies.</param>
-    /// <param name="hasWritten">Whether the client has written anything since it moved; else it has only read.</param>
+    /// <summary>The old server has kept the connection open, and the next leader does not know which server owns each session.</summary>
+    /// <param name="isOrderly">Whether leadership is transferred. Otherwise the leader crashes.</param>
+    /// <param name="hasWritten">Whether the client has written since it moved.</param>
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void A_late_write_of_a_client_that_has_moved_is_not_carried_out_under_the_next_leader_either(bool isOrderly, bool hasWritten)
+    public void Late_write_from_a_moved_sessions_old_connection_is_rejected_under_the_next_leader(bool isOrderly, bool hasWritten)
     {
         ScriptedEnsemble world = new(historyBytes: 1 << 20);
         ScriptedMember leader = world.Leader;
@@ -86,7 +86,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Nor_is_it_if_it_comes_to_the_former_leader()
+    public void Late_write_from_a_moved_session_is_rejected_on_the_former_leader()
     {
         ScriptedEnsemble world = new(historyBytes: 1 << 20);
         ScriptedMember former = world.Leader;
@@ -104,9 +104,11 @@ public sealed class EnsembleSessionTests
         Assert.Equal(0, moved.Stat("/a").Version);
     }
 
-    /// <summary>What opened the session is on a quorum of disks, but not on the leader's own: that is no reason to say that there is none.</summary>
+    /// <summary>
+    /// The session's creation is durable on a quorum but not yet on the leader, which must not report the session as missing.
+    /// </summary>
     [Fact]
-    public void A_leader_with_a_slow_disk_does_not_refuse_a_session_that_others_have_opened()
+    public void Leader_with_a_slow_disk_accepts_a_session_that_the_followers_have_committed()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -122,9 +124,9 @@ public sealed class EnsembleSessionTests
         Assert.Equal("/a", atLeader.Made("/a"));
     }
 
-    /// <summary>The client has gone on to another server before the leader's own disk has what opened its session.</summary>
+    /// <summary>The client moves to another server before the session's creation is durable on the leader.</summary>
     [Fact]
-    public void A_session_that_a_leaders_slow_disk_lacks_belongs_to_the_server_where_its_client_is()
+    public void Session_move_takes_effect_even_if_the_leaders_disk_lacks_the_session()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -144,9 +146,11 @@ public sealed class EnsembleSessionTests
         Assert.Equal(["a", "zookeeper"], back.Children("/").Order(StringComparer.Ordinal));
     }
 
-    /// <summary>The others commit without it, but nobody would ever hear what has to come from its tree.</summary>
+    /// <summary>
+    /// The followers could commit without the leader's disk, but requests that need the leader's tree would never be answered.
+    /// </summary>
     [Fact]
-    public void A_leader_whose_disk_hangs_gives_way_to_one_whose_disk_does_not()
+    public void Leader_with_a_hanging_disk_is_replaced()
     {
         ScriptedEnsemble world = new();
         ScriptedMember hung = world.Leader;
@@ -165,12 +169,12 @@ public sealed class EnsembleSessionTests
         world.Settle();
     }
 
-    /// <summary>Nobody else could lead, and clients would be sent away for nothing.</summary>
-    /// <param name="voters">Of three, one is down.</param>
+    /// <summary>No other member could lead, so stepping down would disconnect clients for nothing.</summary>
+    /// <param name="voters">The number of voters. With three, one is down.</param>
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_leader_whose_disk_hangs_goes_on_where_nothing_is_agreed_without_it(int voters)
+    public void Leader_with_a_hanging_disk_keeps_leading_if_the_quorum_needs_it(int voters)
     {
         ScriptedEnsemble world = new(voters: voters);
         ScriptedMember hung = world.Leader;
@@ -192,9 +196,9 @@ public sealed class EnsembleSessionTests
         Assert.Equal("/a", client.Next().Read<CreateResponse>().Path);
     }
 
-    /// <summary>What its leader orders has number 0, and so has the first request of some clients.</summary>
+    /// <summary>Transactions that the leader originates have xid 0, and so does the first request of some clients.</summary>
     [Fact]
-    public void The_end_of_a_session_is_not_taken_for_the_answer_to_a_write()
+    public void Session_expiry_is_not_mistaken_for_the_reply_to_a_write_with_xid_zero()
     {
         ScriptedEnsemble world = new();
         TestClient client = world.Followers[0].Connect();
@@ -207,7 +211,9 @@ public sealed class EnsembleSessionTests
         Assert.All(world.Members, static member => Assert.Null(member.Replica!.State.Tree.Find("/a")));
     }
 
-    /// <summary>The leader has said that he may go on; he waits until this member's disk has what was committed then.</summary>
+    /// <summary>
+    /// The leader has revalidated the session, and the client waits until the follower has logged everything committed by then.
+    /// </summary>
     [Fact]
     public void A_session_does_not_expire_while_its_client_waits_for_a_followers_slow_disk()
     {
@@ -229,9 +235,11 @@ public sealed class EnsembleSessionTests
         Assert.Equal("/b", back.Made("/b"));
     }
 
-    /// <summary>A leader that hands over does not read its clients; should it come to nothing, none of them has missed his time.</summary>
+    /// <summary>
+    /// A leader does not read from its clients during a transfer. If the transfer fails, that time must not count against their sessions.
+    /// </summary>
     [Fact]
-    public void A_session_outlives_a_hand_over_that_comes_to_nothing()
+    public void Session_survives_a_failed_leadership_transfer()
     {
         ScriptedEnsemble world = new(options: static options => options with { MinSessionTimeoutMilliseconds = 50 });
         ScriptedMember leader = world.Leader;
@@ -246,9 +254,9 @@ public sealed class EnsembleSessionTests
         Assert.Equal("/b", client.Made("/b"));
     }
 
-    /// <summary>The server that it has left tells the leader of it once more, with the shorter timeout that it had there.</summary>
+    /// <summary>The old server reports the session to the leader once more, with the shorter timeout that it negotiated.</summary>
     [Fact]
-    public void A_session_that_moves_with_a_longer_timeout_keeps_that()
+    public void Session_that_moves_with_a_longer_timeout_keeps_it()
     {
         ScriptedEnsemble world = new();
         TestClient old = world.Followers[0].Connect(timeout: Timeout);
@@ -261,14 +269,14 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// Late bytes wait at the server that it has left, which excuses its silence while leadership changes hands. The next leader has heard of no timeout
-    /// yet, and takes the first.
+    /// The old server has unread bytes from the client, so it keeps the session alive during the transfer. The next leader knows no timeout
+    /// yet and would adopt the first one that is reported.
     /// </summary>
-    /// <param name="isCutOff">Whether that server has not even heard that the client has left.</param>
+    /// <param name="isCutOff">Whether the old server is partitioned, and so never learns that the client has moved.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Nor_does_the_next_leader_hear_of_the_shorter_one(bool isCutOff)
+    public void Next_leader_does_not_adopt_the_shorter_timeout_from_a_moved_sessions_old_server(bool isCutOff)
     {
         ScriptedEnsemble world = new(syncLimit: 100, historyBytes: 1 << 20);
         ScriptedMember leader = world.Leader;
@@ -302,7 +310,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void The_end_of_a_session_on_its_old_connection_cuts_the_new_one()
+    public void Closing_a_session_on_its_old_connection_closes_the_new_one()
     {
         ScriptedEnsemble world = new();
         TestClient old = world.Followers[0].Connect();
@@ -332,7 +340,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void A_session_lives_by_pings_to_a_follower_and_ends_everywhere_at_one_zxid()
+    public void Session_stays_alive_through_pings_to_a_follower_and_expires_on_all_members()
     {
         ScriptedEnsemble world = new();
         TestClient client = world.Followers[0].Connect(timeout: 1000);
@@ -357,7 +365,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void A_client_that_has_seen_more_than_a_server_is_refused_there()
+    public void Server_refuses_a_client_that_has_seen_a_later_zxid()
     {
         ScriptedEnsemble world = new();
         ScriptedMember slow = world.Followers[0];
@@ -373,7 +381,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Whoever_may_have_seen_the_beginning_of_an_epoch_is_let_in()
+    public void Client_that_has_seen_the_start_zxid_of_the_epoch_is_accepted()
     {
         ScriptedEnsemble world = new();
         int epoch = world.Leader.Replica!.Status.Epoch;
@@ -382,7 +390,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Ephemerals_of_nobody_go_by_a_transaction_when_a_leader_is_established()
+    public void New_leader_deletes_orphaned_ephemerals_with_a_transaction()
     {
         var header = new TransactionHeader(0x77, 1, Zxid.Create(1, 1), 1);
         var create = new CreateTransaction(OpCode.Create, "/orphan", [], [.. Acl.Open], true, 1);
@@ -407,7 +415,7 @@ public sealed class EnsembleSessionTests
         }
     }
 
-    /// <summary>A client comes back with its session, and is not waited for.</summary>
+    /// <summary>Sends a handshake that resumes a session, without waiting for the response.</summary>
     private static TestClient Return(TestClient earlier, ScriptedMember member)
     {
         TestClient client = member.Accept();

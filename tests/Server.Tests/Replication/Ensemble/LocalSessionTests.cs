@@ -4,7 +4,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Sessions of one member, as Apache's <c>localSessionsEnabled</c> and <c>localSessionsUpgradingEnabled</c>.</summary>
+/// <summary>Sessions local to one member, as with Apache's <c>localSessionsEnabled</c> and <c>localSessionsUpgradingEnabled</c>.</summary>
 public sealed class LocalSessionTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class LocalSessionTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void A_local_session_begins_writes_and_ends_without_a_transaction_of_its_own(long sid)
+    public void Local_session_opens_and_closes_without_a_transaction(long sid)
     {
         ScriptedEnsemble world = World();
         ScriptedMember member = world[sid];
@@ -40,7 +40,7 @@ public sealed class LocalSessionTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void The_first_ephemeral_makes_it_a_session_of_the_ensemble(long sid)
+    public void First_ephemeral_upgrades_a_local_session_to_a_global_one(long sid)
     {
         ScriptedEnsemble world = World();
         TestClient client = world[sid].Connect();
@@ -51,7 +51,7 @@ public sealed class LocalSessionTests
         Assert.Single(Log(world), t => t.Record is CreateSessionTransaction && t.Header.SessionId == client.SessionId);
         Assert.All(world.Members, static m => Assert.Equal((1, 0), (m.Replica!.State.Sessions.Count, m.Replica.LocalSessions.Count)));
 
-        // Now it moves like any other, and its end is everybody's.
+        // The session can now move, and closing it takes effect on all members.
         TestClient moved = world[sid % 4 + 1].Reattach(client);
         Assert.Equal(client.SessionId, moved.SessionId);
         Assert.Equal(ErrorCode.Ok, moved.Call(OpCode.CloseSession, default(EmptyRecord)).Error);
@@ -60,7 +60,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void An_ephemeral_inside_a_multi_upgrades_and_requests_behind_it_keep_their_order()
+    public void Ephemeral_in_a_multi_upgrades_the_session_and_later_requests_keep_their_order()
     {
         ScriptedEnsemble world = World();
         TestClient client = world.Followers[0].Connect();
@@ -80,14 +80,15 @@ public sealed class LocalSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Without_upgrades_a_local_session_owns_nothing(bool atLeader)
+    public void Local_session_cannot_create_ephemerals_if_upgrades_are_disabled(bool atLeader)
     {
         ScriptedEnsemble world = World(upgrades: false);
         TestClient client = (atLeader ? world.Leader : world.Followers[0]).Connect();
         Assert.Equal(ErrorCode.EphemeralOnLocalSession, client.Create("/e", mode: CreateMode.Ephemeral).Error);
         Assert.Equal(ErrorCode.EphemeralOnLocalSession, client.Create2("/e", mode: CreateMode.EphemeralSequential).Error);
 
-        // Apache's leader cannot tell a learner's local session from one that has ended, and inside a multi its word is what is passed on.
+        // An Apache leader cannot tell a learner's local session from an expired one, and inside a multi the leader's error reaches the
+        // client.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/p", CreateMode.Persistent), Create("/e", CreateMode.Ephemeral));
         Assert.Equal(
             [ErrorCode.Ok, atLeader ? ErrorCode.EphemeralOnLocalSession : ErrorCode.SessionExpired], results.Select(static result => result.Error));
@@ -97,7 +98,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void A_local_session_goes_on_at_its_own_server_only()
+    public void Local_session_can_be_resumed_only_on_its_own_server()
     {
         ScriptedEnsemble world = World();
         TestClient client = world.Followers[0].Connect();
@@ -118,7 +119,7 @@ public sealed class LocalSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Whoever_comes_back_sees_what_it_had_asked_for(bool atLeader)
+    public void Resumed_local_session_sees_the_writes_of_its_previous_connection(bool atLeader)
     {
         ScriptedEnsemble world = World();
         ScriptedMember member = atLeader ? world.Leader : world.Followers[0];
@@ -140,7 +141,7 @@ public sealed class LocalSessionTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void It_expires_where_it_is_when_nothing_is_heard_of_it(long sid)
+    public void Silent_local_session_expires_on_its_server_without_a_transaction(long sid)
     {
         ScriptedEnsemble world = World();
         Zxid before = world.Leader.Replica!.LastProcessed;
@@ -161,7 +162,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void An_upgraded_session_expires_by_its_leader()
+    public void Upgraded_session_is_expired_by_the_leader()
     {
         ScriptedEnsemble world = World();
         TestClient client = world.Followers[0].Connect(timeout: 1000);
@@ -180,7 +181,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void It_outlives_a_change_of_leader_with_its_connection()
+    public void Local_session_and_its_connection_survive_a_failover()
     {
         ScriptedEnsemble world = World();
         ScriptedMember follower = world.Followers[0];
@@ -196,7 +197,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void An_upgrade_that_came_to_nothing_leaves_the_session_local()
+    public void Failed_upgrade_leaves_the_session_local()
     {
         ScriptedEnsemble world = World();
         ScriptedMember follower = world.Followers[0];
@@ -219,7 +220,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void A_leader_keeps_nothing_for_local_sessions_of_others()
+    public void Leader_keeps_no_state_for_local_sessions_of_followers()
     {
         ScriptedEnsemble world = World(upgrades: false);
         for (int i = 0; i < 20; i++)

@@ -4,14 +4,16 @@ using Coordination.Server.Tests.Storage;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Members that come back without their data, and may have acknowledged what they do not know any more (<c>db.autocreate=no</c>).</summary>
+/// <summary>
+/// Members that restart without their data, and may have forgotten writes that they acknowledged (<c>db.autocreate=no</c>).
+/// </summary>
 public sealed class LostDiskTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void One_without_its_disk_does_not_help_to_elect_one_that_was_away(int seed)
+    public void Member_with_a_lost_disk_does_not_help_elect_an_outdated_member(int seed)
     {
         ScriptedEnsemble world = new(seed);
         ScriptedMember away = world.Followers[seed % 2];
@@ -33,16 +35,16 @@ public sealed class LostDiskTests
         foreach (ScriptedMember member in world.Members)
             Assert.Equal(ErrorCode.Ok, member.Connect().Exists("/a").Error);
 
-        // From then on it votes like any other.
+        // Once synchronized, the member votes normally.
         world.Crash(intact);
         world.Settle();
         Assert.Equal("/b", lost.Connect().Made("/b"));
     }
 
-    /// <summary>What the manual advises: the new members that may vote are no quorum without the one that has the data.</summary>
+    /// <summary>Follows the manual: the new members that can vote must not form a quorum without the server that has the data.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Where_a_server_alone_becomes_one_of_three_nobody_leads_without_its_data(int seed)
+    public void Standalone_server_grown_to_three_members_gets_no_leader_without_its_data(int seed)
     {
         ScriptedEnsemble world = new(seed, starts: false);
         ScriptedMember[] order = [.. world.Members];
@@ -72,7 +74,7 @@ public sealed class LostDiskTests
     }
 
     [Fact]
-    public void One_without_its_disk_shows_nobody_an_empty_tree()
+    public void Member_with_a_lost_disk_does_not_serve_an_empty_tree_in_read_only_mode()
     {
         ScriptedEnsemble world = new(
             options: static options => options with { ReadOnlyMode = true, LocalSessions = true, UpgradesLocalSessions = true });

@@ -5,7 +5,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Clients of observers that learn from a follower: to them it is one ensemble like any other.</summary>
+/// <summary>Clients of observers that replicate from a follower see the same behavior as on any other member.</summary>
 public sealed class ObserverMasterTests
 {
     private static (ScriptedEnsemble World, ScriptedMember Observer, ScriptedMember Master) Begin(int voters = 3, int observers = 1)
@@ -23,7 +23,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Reads_writes_and_syncs_through_an_observer()
+    public void Observer_serves_reads_writes_and_syncs_through_its_master()
     {
         (ScriptedEnsemble world, ScriptedMember observer, ScriptedMember master) = Begin();
         TestClient client = observer.Connect();
@@ -39,7 +39,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Clients_stay_when_their_observer_finds_another_master()
+    public void Clients_stay_connected_when_their_observer_changes_its_master()
     {
         (ScriptedEnsemble world, ScriptedMember observer, ScriptedMember master) = Begin();
         TestClient client = observer.Connect();
@@ -49,7 +49,7 @@ public sealed class ObserverMasterTests
         Assert.Equal("/after", client.Made("/after"));
         Assert.Equal(CloseReason.None, client.Closed);
 
-        // Again, to a follower that the leader does not take for the owner of the session.
+        // Switch again, to a follower that the leader does not consider the session's owner.
         master.Start();
         world.Settle();
         world.Cut(observer, MasterOf(world, observer));
@@ -59,7 +59,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void When_the_leader_is_gone_observers_learn_from_followers_again()
+    public void Observers_replicate_from_followers_again_after_a_failover()
     {
         (ScriptedEnsemble world, _, _) = Begin(observers: 4);
         for (int i = 0; i < 4; i++)
@@ -76,7 +76,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Sessions_live_as_long_as_their_observer_hears_of_them()
+    public void Session_on_an_observer_lives_only_while_its_client_is_active()
     {
         (ScriptedEnsemble world, ScriptedMember observer, _) = Begin();
         TestClient lively = observer.Connect(timeout: 400);
@@ -92,7 +92,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Sessions_live_also_while_their_observers_master_has_not_applied_their_opening()
+    public void Session_on_an_observer_stays_alive_before_its_master_has_applied_its_creation()
     {
         ScriptedEnsemble world = new(observers: 1, observerMasters: true, syncLimit: 20);
         ScriptedMember master = MasterOf(world, world[4]);
@@ -111,7 +111,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Nothing_is_taken_from_where_a_client_was_before()
+    public void Write_from_a_moved_sessions_old_observer_is_rejected()
     {
         (ScriptedEnsemble world, ScriptedMember first, ScriptedMember master) = Begin(voters: 2, observers: 2);
         ScriptedMember second = world[4];
@@ -126,7 +126,7 @@ public sealed class ObserverMasterTests
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
         Assert.Equal(0, moved.Stat("/a").Version);
 
-        // To the follower itself, and away from it.
+        // Move the session to the master itself, and then away from it.
         TestClient atMaster = master.Reattach(moved);
         moved.Send(OpCode.SetData, new SetDataRequest("/a", [2], -1), xid: 1000);
         world.Pass(100);
@@ -138,7 +138,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void A_connection_that_is_half_open_takes_no_session_from_where_its_client_goes_on()
+    public void Half_open_connection_does_not_reclaim_a_moved_session_after_its_observer_changes_master()
     {
         (ScriptedEnsemble world, ScriptedMember first, ScriptedMember master) = Begin(observers: 2);
         ScriptedMember second = world[5];
@@ -148,7 +148,7 @@ public sealed class ObserverMasterTests
         TestClient moved = second.Reattach(old);
         Assert.Equal(ErrorCode.Ok, moved.SetData("/a", [1]).Error);
 
-        // The first observer has heard nothing of it, and comes to another follower.
+        // The first observer does not know about the move, and connects to another follower.
         world.Cut(first, master);
         world.Until(() => first.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
         old.Send(OpCode.SetData, new SetDataRequest("/a", [9], -1));
@@ -159,9 +159,9 @@ public sealed class ObserverMasterTests
         Assert.Equal(CloseReason.None, moved.Closed);
     }
 
-    /// <summary>The write may still come to the leader, behind what its session would ask for by way of the next master.</summary>
+    /// <summary>The write could still reach the leader after later requests that the session sends through the next master.</summary>
     [Fact]
-    public void A_local_session_with_a_write_on_its_way_ends_with_the_observers_master()
+    public void Local_session_with_a_write_in_flight_expires_when_the_observer_loses_its_master()
     {
         ScriptedEnsemble world = new(
             observers: 1, observerMasters: true, options: static options => options with { LocalSessions = true, UpgradesLocalSessions = true });
@@ -177,9 +177,9 @@ public sealed class ObserverMasterTests
         Assert.Equal("/a", idle.Made("/a"));
     }
 
-    /// <summary>What makes it everybody's may have come to the leader, and then it lives: only a leader can tell.</summary>
+    /// <summary>The upgrade may have reached the leader, so only a leader can tell whether the session still exists.</summary>
     [Fact]
-    public void Without_a_leader_it_is_not_said_to_have_ended_if_it_was_becoming_everybodys()
+    public void Read_only_observer_does_not_report_expiry_for_a_session_with_an_upgrade_in_flight()
     {
         ScriptedEnsemble world = new(
             observers: 1,
@@ -198,11 +198,13 @@ public sealed class ObserverMasterTests
         Assert.Equal((CloseReason.NotServing, 0), (back.Closed, back.Waiting));
     }
 
-    /// <summary>The client of one of Apache's servers had too many. That server waits for a transaction, whoever leads.</summary>
+    /// <summary>
+    /// An Apache server's client had too many identities. That server waits for a transaction under either kind of leader.
+    /// </summary>
     [Theory]
     [InlineData(LearnerInfo.OwnVersion, ErrorCode.AuthFailed)]
     [InlineData(LearnerInfo.ApacheVersion, ErrorCode.BadArguments)]
-    public void A_request_that_came_without_its_identities_fails_under_every_leader(int version, ErrorCode expected)
+    public void Request_forwarded_without_its_identities_fails_under_any_leader(int version, ErrorCode expected)
     {
         ScriptedEnsemble world = new(observers: 1, observerMasters: true, protocolVersion: version);
         TestClient client = world[4].Connect();
@@ -222,7 +224,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void An_orderly_change_of_leader_costs_an_observers_client_nothing()
+    public void Graceful_leadership_transfer_does_not_affect_an_observers_client()
     {
         (ScriptedEnsemble world, ScriptedMember observer, _) = Begin();
         TestClient client = observer.Connect();

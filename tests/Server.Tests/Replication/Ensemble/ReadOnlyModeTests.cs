@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Members without a leader that serve reads, as Apache's <c>readonlymode.enabled</c>.</summary>
+/// <summary>Members without a leader serve reads, as with Apache's <c>readonlymode.enabled</c>.</summary>
 public sealed class ReadOnlyModeTests
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Only_clients_that_ask_for_no_more_are_let_in()
+    public void Only_clients_that_allow_read_only_mode_are_accepted()
     {
         ScriptedEnsemble world = World();
         ScriptedMember alone = Isolated(world);
@@ -53,7 +53,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Without_local_sessions_no_session_is_opened_and_nothing_malformed_is_sent()
+    public void Connection_is_closed_without_a_response_if_local_sessions_are_disabled()
     {
         ScriptedEnsemble world = World(local: false);
         ScriptedMember alone = Isolated(world);
@@ -63,7 +63,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Without_a_leader_no_session_of_all_is_gone_on_with_and_none_that_may_live_is_said_to_have_ended()
+    public void Global_session_is_not_resumed_and_not_reported_as_expired_while_it_may_exist()
     {
         ScriptedEnsemble world = World();
         TestClient global = world.Leader.Connect();
@@ -71,7 +71,7 @@ public sealed class ReadOnlyModeTests
         world.Settle();
         ScriptedMember alone = Isolated(world);
 
-        // Everybody's by now, and this member cannot know: its client has seen nothing since that this member has not.
+        // This session is now global, but the isolated member cannot know that, because the client reports no later zxid.
         TestClient unheard = world.Leader.Connect();
         unheard.Made("/f", CreateMode.Ephemeral);
         foreach (TestClient client in new[] { global, unheard })
@@ -81,7 +81,7 @@ public sealed class ReadOnlyModeTests
             Assert.Equal((CloseReason.NotServing, 0), (refused.Closed, refused.Waiting));
         }
 
-        // One with a wrong password is told no; and one who has seen in its session what this member has, and whom it would know: it begins anew.
+        // A wrong password is reported as an expiry. So is an unknown session whose client reports a zxid that this member has applied.
         ConnectRequest[] hopeless =
         [
             new(0, 0, 10_000, unheard.SessionId, new byte[16], true),
@@ -98,7 +98,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void A_local_session_that_was_becoming_everybodys_is_not_said_to_have_ended()
+    public void Local_session_with_an_upgrade_in_flight_is_not_reported_as_expired()
     {
         ScriptedEnsemble world = World();
         ScriptedMember alone = world.Followers[0];
@@ -120,7 +120,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void A_session_comes_back_while_the_mode_lasts_and_expires_as_any_other()
+    public void Read_only_session_can_be_resumed_and_expires_normally()
     {
         ScriptedEnsemble world = World();
         ScriptedMember alone = Isolated(world);
@@ -134,7 +134,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void The_mode_begins_after_two_seconds_and_a_handshake_that_waited_is_answered_then()
+    public void Read_only_mode_starts_two_seconds_after_the_leader_is_lost()
     {
         ScriptedEnsemble world = World();
         ScriptedMember alone = world.Followers[0];
@@ -156,7 +156,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void A_member_that_rests_while_the_others_serve_shows_nobody_its_old_tree()
+    public void Member_suspended_for_a_full_disk_does_not_enter_read_only_mode()
     {
         ScriptedEnsemble world = World();
         ScriptedMember full = world.Followers[0];
@@ -167,7 +167,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void The_mode_ends_with_the_election_its_clients_are_cut_off_and_their_sessions_with_them()
+    public void Election_ends_read_only_mode_and_closes_its_connections_and_sessions()
     {
         ScriptedEnsemble world = World();
         ScriptedMember alone = Isolated(world);
@@ -191,7 +191,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Clients_of_before_wait_for_the_next_leader_whoever_is_served_beside_them()
+    public void Existing_clients_wait_for_the_next_leader_while_read_only_clients_are_served()
     {
         ScriptedEnsemble world = World(syncLimit: 30);
         ScriptedMember alone = world.Followers[0];
@@ -212,7 +212,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void A_server_that_starts_alone_shows_what_is_on_its_disk()
+    public void Member_started_without_a_quorum_serves_its_recovered_data()
     {
         ScriptedEnsemble world = World();
         world.Leader.Connect().Made("/a");
@@ -233,7 +233,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void A_leader_that_serves_nobody_sends_its_clients_away_and_takes_them_again_as_a_follower()
+    public void Leader_with_LeaderServes_off_rejects_clients_until_it_becomes_a_follower()
     {
         ScriptedEnsemble world = new(options: static options => options with { LeaderServes = false });
         ScriptedMember leader = world.Leader;
@@ -259,7 +259,7 @@ public sealed class ReadOnlyModeTests
         options: options => options with { LocalSessions = local, UpgradesLocalSessions = local, ReadOnlyMode = true },
         syncLimit: syncLimit);
 
-    /// <summary>A member that has been without a leader for so long that it is read-only.</summary>
+    /// <summary>Isolates a follower and waits until it is read-only.</summary>
     private static ScriptedMember Isolated(ScriptedEnsemble world)
     {
         ScriptedMember alone = world.Followers[0];

@@ -5,17 +5,18 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// Clients that come back with their session, have no answer as long as they are patient, and come to the same server once more: with one address for
-/// all servers, or one server, there is nowhere else to go.
+/// Clients that time out while resuming a session and retry on the same server, as they must with a single server address.
 /// </summary>
 public sealed class ReturningClientTests
 {
-    /// <summary>Had each return to be agreed on by itself, it would never get in while the disks take longer than it waits.</summary>
-    /// <param name="toLeader">Where it comes; else to a follower.</param>
+    /// <summary>
+    /// If each attempt needed its own commit, the client could never reconnect while the disks are slower than its timeout.
+    /// </summary>
+    /// <param name="toLeader">Whether the client connects to the leader instead of a follower.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_client_that_comes_again_and_again_waits_for_its_first_return_only(bool toLeader)
+    public void Repeated_resume_attempts_wait_only_for_the_commit_of_the_first(bool toLeader)
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -33,7 +34,7 @@ public sealed class ReturningClientTests
         world.Drain();
         Assert.Equal(0, back.Waiting);
 
-        // The first entry that waits there is on two of three disks now, and what came behind it on one.
+        // The first pending entry is now durable on two of three members, and the later entries on only one.
         leader.Server.Orders.CompleteOldest();
         world.Drain();
         Assert.Equal(1, back.Waiting);
@@ -45,9 +46,9 @@ public sealed class ReturningClientTests
         Assert.Single(leader.Log, entry => IsMoveOf(old, TransactionCodec.Read(entry.Bytes).Header));
     }
 
-    /// <summary>The answer to its first question is on its way when it comes again, and the second return is applied last.</summary>
+    /// <summary>The response to the first attempt is in flight when the client retries, and the second attempt is applied last.</summary>
     [Fact]
-    public void A_client_that_has_come_twice_is_not_taken_for_gone_by_its_own_second_return()
+    public void Second_resume_on_the_same_server_does_not_disconnect_the_client()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -67,7 +68,7 @@ public sealed class ReturningClientTests
     }
 
     [Fact]
-    public void Nor_by_a_return_to_another_server_in_between()
+    public void Resume_on_another_server_between_two_attempts_does_not_disconnect_the_client()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -83,7 +84,7 @@ public sealed class ReturningClientTests
         TestClient back = Return(old, home);
         world.Drain();
 
-        // Of the three returns only the first is agreed on.
+        // Only the first of the three attempts is committed.
         leader.Server.Orders.CompleteOldest();
         world.Drain();
         Assert.Equal(0, back.Waiting);
@@ -92,9 +93,11 @@ public sealed class ReturningClientTests
         AssertGoesOn(world, old, back);
     }
 
-    /// <summary>Its server has an answer for the first connection, and its disk is too slow to let anybody in by it.</summary>
+    /// <summary>
+    /// The server has the leader's response for the first connection, but its disk is too slow to complete that handshake.
+    /// </summary>
     [Fact]
-    public void A_client_that_has_come_twice_is_let_in_where_it_came_last_over_a_change_of_leader()
+    public void Latest_of_two_resume_attempts_gets_the_session_across_an_epoch_change()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -106,7 +109,7 @@ public sealed class ReturningClientTests
         world.Drain();
         TestClient back = Return(old, home);
 
-        // A new epoch of the same leader, which has not heard the second question.
+        // The same leader starts a new epoch without having received the second revalidation.
         leader.Turn(replica => Assert.True(replica.Ensemble!.HandOverTo(leader.Sid)));
         world.Until(() => !home.Replica!.IsServing, "its server has heard of it");
         home.IsDiskHeld = false;
@@ -115,7 +118,7 @@ public sealed class ReturningClientTests
         Assert.Equal("/b", back.Made("/b"));
     }
 
-    /// <summary>The last connection has the session, and keeps it.</summary>
+    /// <summary>Asserts that the last connection gets the session and keeps it.</summary>
     private static void AssertGoesOn(ScriptedEnsemble world, TestClient old, TestClient back)
     {
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
@@ -126,7 +129,7 @@ public sealed class ReturningClientTests
     private static bool IsMoveOf(TestClient client, in TransactionHeader header) =>
         header.SessionId == client.SessionId && header.Cxid == WellKnownXid.Notification;
 
-    /// <summary>A client comes back with its session, and is not waited for.</summary>
+    /// <summary>Sends a handshake that resumes a session, without waiting for the response.</summary>
     private static TestClient Return(TestClient earlier, ScriptedMember member)
     {
         TestClient client = member.Accept();

@@ -6,11 +6,14 @@ using Coordination.Simulation;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>A transaction whose digest is not that of the tree behind it: ours never write one, Apache's leaders do at times.</summary>
+/// <summary>
+/// Transactions whose digest does not match the resulting tree. A Coordination leader never writes one, but an Apache leader sometimes
+/// does.
+/// </summary>
 public sealed class WrongDigestTests
 {
     [Fact]
-    public void One_of_our_own_leader_stops_the_follower()
+    public void Digest_mismatch_under_a_Coordination_leader_stops_the_follower()
     {
         ScriptedEnsemble world = new();
         TestClient client = world.Leader.Connect();
@@ -25,7 +28,7 @@ public sealed class WrongDigestTests
     }
 
     [Fact]
-    public void One_of_Apaches_leader_is_told_and_counted()
+    public void Digest_mismatch_under_an_Apache_leader_is_logged_and_counted()
     {
         ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
         TestClient client = world.Leader.Connect();
@@ -39,7 +42,7 @@ public sealed class WrongDigestTests
     }
 
     [Fact]
-    public void One_that_Apaches_leader_has_left_behind_does_not_stop_the_next_leader()
+    public void Digest_mismatch_left_by_an_Apache_leader_does_not_stop_the_next_leader()
     {
         ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
         (ScriptedMember leader, ScriptedMember[] followers) = (world.Leader, world.Followers);
