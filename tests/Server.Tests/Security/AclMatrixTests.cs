@@ -5,8 +5,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Security;
 
 /// <summary>
-/// Every operation x right x scheme x way. Which right an operation needs, and of which znode, stands in <see cref="Table"/>, written from
-/// the protocol's documents and not from the code under test.
+/// Tests every combination of operation, permission and scheme. <see cref="Table"/> lists the permission that each operation needs and on
+/// which znode. It is based on the protocol documentation, not on the code under test.
 /// </summary>
 public sealed class AclMatrixTests
 {
@@ -17,7 +17,7 @@ public sealed class AclMatrixTests
     private static readonly Permissions[] Rights =
         [Permissions.None, Permissions.Read, Permissions.Write, Permissions.Create, Permissions.Delete, Permissions.Admin, Permissions.All];
 
-    /// <summary>Operation, way, the right needed, whether it is asked of the parent, and the request for <c>/p/n</c>.</summary>
+    /// <summary>The operation, its required permission, whether that is checked on the parent, and the request for <c>/p/n</c>.</summary>
     private static readonly (string Name, Permissions Needed, bool OfParent, Func<TestClient, ErrorCode> Call)[] Table =
     [
         ("create", Permissions.Create, true, c => c.Create("/p/new").Error),
@@ -51,7 +51,7 @@ public sealed class AclMatrixTests
         ("multiRead getChildren", Permissions.Read, false, c => InMultiRead(c, new(OpCode.GetChildren, "/p/n"))),
     ];
 
-    /// <summary>An access list's entry, who it is meant for, and who it is not (null: it is meant for everybody).</summary>
+    /// <summary>For each scheme: an ACL entry, a client that matches it, and one that does not (null if all clients match).</summary>
     private static readonly Dictionary<string, (Acl Entry, Func<ReplicaDriver, TestClient> Meant, Func<ReplicaDriver, TestClient>? Other)> Schemes = new()
     {
         ["world"] = (new(Free, "world", "anyone"), static d => d.Connect(), null),
@@ -66,7 +66,7 @@ public sealed class AclMatrixTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void An_operation_needs_its_right_and_no_other(string scheme)
+    public void Operation_requires_exactly_its_own_permission(string scheme)
     {
         foreach ((string name, Permissions needed, bool ofParent, Func<TestClient, ErrorCode> call) in Table)
         {
@@ -88,10 +88,12 @@ public sealed class AclMatrixTests
         }
     }
 
-    /// <summary>Who may not read a znode hears nothing of it, whatever way its watch came to be; an event of a missed change is exempt.</summary>
+    /// <summary>
+    /// A client without read permission gets no events, however it set its watch. Events for missed changes are not covered here.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Names))]
-    public void Events_reach_only_who_may_read(string scheme)
+    public void Events_reach_only_clients_with_read_permission(string scheme)
     {
         Action<TestClient>[] ways =
         [
@@ -145,7 +147,7 @@ public sealed class AclMatrixTests
         Acl[] tested = [Schemes[scheme].Entry with { Permissions = right }, .. more];
         owner.Create("/p", acl: ofParent ? tested : Acl.Open).Read<CreateResponse>();
 
-        // Its parent may not let the owner in any more.
+        // Create the child as the superuser, because the parent's ACL may deny the owner.
         WithDigest(driver, "super:pw").Create("/p/n", acl: Acl.Open).Read<CreateResponse>();
         if (!ofParent)
             Assert.Equal(ErrorCode.Ok, owner.Call(OpCode.SetAcl, new SetAclRequest("/p/n", tested, -1)).Error);

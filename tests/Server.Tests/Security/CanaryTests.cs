@@ -5,13 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Secrets are planted wherever the server takes them, and looked for wherever it speaks.</summary>
+/// <summary>Puts a canary into each secret that the server accepts, and searches its log and command output for it.</summary>
 public sealed class CanaryTests
 {
     private const string Canary = "kanarienvogel";
 
     [Fact]
-    public async Task No_secret_appears_in_a_message_or_a_four_letter_word()
+    public async Task No_secret_appears_in_the_log_or_a_four_letter_response()
     {
         string digest = DigestIdentity.Create("admin", Canary);
         await using TlsWorld world = await TlsWorld.StartAsync((options, w) =>
@@ -34,7 +34,7 @@ public sealed class CanaryTests
         await admin.CallAsync(OpCode.Create, new CreateRequest($"/{Guid.NewGuid():n}", Encoding.UTF8.GetBytes(Canary), Acl.Creator, CreateMode.Ephemeral));
         await admin.CallAsync(OpCode.GetChildren, new GetChildrenRequest("/", true));
 
-        // Failures are where secrets slip out: refused credentials, a stolen session, a key that no longer opens.
+        // Error paths are the likeliest to leak: refused credentials, a wrong session password, and a key that cannot be decrypted.
         using RawClient refused = await world.Server.ConnectAsync();
         await refused.CallAsync(OpCode.Auth, new AuthPacket(0, Canary, Encoding.UTF8.GetBytes(Canary)));
         using RawClient thief = await RawClient.ConnectAsync(

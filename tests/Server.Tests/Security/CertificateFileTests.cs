@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Files of certificates, and the names in them.</summary>
+/// <summary>Certificate files and distinguished names.</summary>
 public sealed class CertificateFileTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -21,7 +21,7 @@ public sealed class CertificateFileTests : IDisposable
     [Theory]
     [InlineData(null)]
     [InlineData("secret")]
-    public void A_PEM_file_gives_certificate_key_and_chain(string? password)
+    public void PEM_file_provides_the_certificate_key_and_chain(string? password)
     {
         string file = _directory.Combine("a.pem");
         TestAuthority.WritePem(file, _authority.Issue("CN=a"), password, _authority.Root);
@@ -30,7 +30,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void A_password_may_stand_in_a_file_of_its_own()
+    public void Password_can_be_read_from_a_separate_file()
     {
         string file = _directory.Combine("a.p12");
         File.WriteAllBytes(file, _authority.Issue("CN=a").Export(X509ContentType.Pkcs12, "secret"));
@@ -41,7 +41,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void Another_password_counts_as_a_change()
+    public void Changed_password_changes_the_fingerprint()
     {
         CertificateStoreFile file = new() { Location = _directory.Combine("a.p12"), PasswordPath = _directory.Combine("password") };
         File.WriteAllText(file.Location, "store");
@@ -75,7 +75,8 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData("=a", false)]
     [InlineData("3.1=a", false)]
     [InlineData(null, false)]
-    public void A_text_is_a_name_as_Java_decides_it(string? text, bool isName) => Assert.Equal(isName, DistinguishedNameText.IsValid(text));
+    public void Distinguished_name_is_validated_as_in_Java(string? text, bool isName) =>
+        Assert.Equal(isName, DistinguishedNameText.IsValid(text));
 
     [Theory]
     [InlineData("2.5.4.3", "bob", "CN=bob")]
@@ -87,11 +88,11 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData("0.9.2342.19200300.100.1.1", "u", "UID=u")]
     [InlineData("2.5.4.5", "7", "2.5.4.5=#0c0137")]
     [InlineData("1.2.840.113549.1.9.1", "a@b", "1.2.840.113549.1.9.1=#0c03614062")]
-    public void A_subject_is_written_as_Java_writes_it(string type, string value, string expected) =>
+    public void Subject_is_formatted_as_in_Java(string type, string value, string expected) =>
         Assert.Equal(expected, DistinguishedName.ToRfc2253(Encode((type, value))));
 
     [Fact]
-    public void The_parts_of_a_subject_stand_in_reverse() =>
+    public void Subject_components_are_formatted_in_reverse_order() =>
         Assert.Equal("CN=a,OU=b,O=c", DistinguishedName.ToRfc2253(Encode(("2.5.4.10", "c"), ("2.5.4.11", "b"), ("2.5.4.3", "a"))));
 
     [Theory]
@@ -99,7 +100,7 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData("3011310f300d06035504031e060062006d0070", "CN=\\00b\\00m\\00p")]
     [InlineData("300f310d300b0603550403120431322033", "CN=#120431322033")]
     [InlineData("300e310c300a06035504031403743631", "CN=t61")]
-    public void Odd_kinds_of_text_are_read_as_Java_reads_them(string encoded, string? expected)
+    public void Unusual_ASN1_string_types_are_read_as_in_Java(string encoded, string? expected)
     {
         if (expected is null)
             Assert.Throws<AsnContentException>(() => DistinguishedName.ToRfc2253(Convert.FromHexString(encoded)));

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>The secret behind session passwords, over restarts.</summary>
+/// <summary>The secret from which session passwords are derived, across restarts.</summary>
 public sealed class EnsembleSecretTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -18,7 +18,7 @@ public sealed class EnsembleSecretTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task An_embedded_servers_secret_is_its_owners_alone_and_outlives_a_restart()
+    public async Task Embedded_servers_secret_is_readable_only_by_its_owner_and_survives_a_restart()
     {
         await using EmbeddedServer server = await StartAsync(null);
         string file = _directory.Combine("ensemble.secret");
@@ -33,7 +33,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task The_program_without_a_configuration_file_has_such_a_secret_too()
+    public async Task Server_without_a_configuration_file_also_uses_a_persistent_secret()
     {
         ConnectResponse session;
         await using (TestServer server = await StartWithoutFileAsync())
@@ -48,7 +48,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Sessions_from_before_the_secret_keep_their_password_and_later_ones_have_a_better_one()
+    public async Task Sessions_from_before_the_secret_keep_their_password_and_later_ones_get_a_keyed_one()
     {
         string? secret = null;
         await using EmbeddedServer server = await StartAsync(options => options.Security.EnsembleSecretFile = secret);
@@ -61,7 +61,7 @@ public sealed class EnsembleSecretTests : IDisposable
         Assert.Equal(before.Session.SessionId, await AttachAsync(server, before.Session.SessionId, before.Session.Password!));
         Assert.Equal(0, await AttachAsync(server, after.Session.SessionId, SessionPassword.For(after.Session.SessionId)));
 
-        // Still so after the next start, and under another secret: what was keyed once is never had for a guess.
+        // This also holds after a restart with another secret: a keyed session never accepts the guessable Apache password.
         secret = WriteSecret("two");
         await RestartAsync(server);
         Assert.Equal(before.Session.SessionId, await AttachAsync(server, before.Session.SessionId, before.Session.Password!));
@@ -70,7 +70,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task The_advice_for_a_damaged_note_keeps_the_sessions_protected()
+    public async Task Advice_for_a_damaged_session_passwords_file_keeps_sessions_protected()
     {
         await using EmbeddedServer server = await StartAsync(null);
         using RawClient client = await ConnectAsync(server);
@@ -90,7 +90,7 @@ public sealed class EnsembleSecretTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_new_note_causes_one_warning_if_it_exposes_a_session(bool isLive)
+    public async Task Recreated_session_passwords_file_causes_one_warning_if_it_exposes_a_session(bool isLive)
     {
         using FakeLoggerProvider logs = new();
         using LoggerFactory factory = new([logs]);
@@ -111,7 +111,7 @@ public sealed class EnsembleSecretTests : IDisposable
     [Theory]
     [InlineData("short", 0x180)]
     [InlineData("a secret that is long enough", 0x1A4)]
-    public async Task A_secret_that_is_none_stops_the_start(string text, int mode)
+    public async Task Short_or_world_readable_secret_prevents_the_start(string text, int mode)
     {
         string file = _directory.Combine("bad.secret");
         File.WriteAllText(file, text);

@@ -59,7 +59,7 @@ public sealed class QuorumSecuritySettingsTests : IDisposable
     [InlineData("quorum.auth.serverRequireSasl=true", "", "require quorum.auth.enableSasl", "requires quorum.auth.learnerRequireSasl")]
     [InlineData(Sasl, "", "section QuorumServer", "section QuorumLearner")]
     [InlineData(Sasl, "QuorumLearner { com.sun.security.auth.module.Krb5LoginModule required keyTab=\"canary\"; };", "Kerberos between members")]
-    public void Protection_that_cannot_be_given_stops_the_start_with_every_cause(string lines, string jaas, params string[] causes)
+    public void Incomplete_security_settings_prevent_the_start_and_report_every_cause(string lines, string jaas, params string[] causes)
     {
         string message = Assert.Throws<ServerConfigurationException>(() => Read(lines, jaas)).Message;
         Assert.All(causes, cause => Assert.Contains(cause, message, StringComparison.Ordinal));

@@ -20,7 +20,7 @@ public sealed class ReloadTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Reloads_without_end_leave_nothing_behind()
+    public async Task Repeated_reloads_do_not_leak_old_certificates()
     {
         using TestAuthority authority = new();
         string file = _directory.Combine("server.pem");

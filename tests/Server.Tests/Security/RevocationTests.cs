@@ -4,14 +4,14 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Whoever asks for certificates to be checked for revocation gets that, or no server; nothing is left out silently.</summary>
+/// <summary>If revocation checks are configured, the server performs them or refuses to start. It never ignores the setting.</summary>
 public sealed class RevocationTests
 {
     [Theory]
     [InlineData("ssl.crl", true)]
     [InlineData("ssl.ocsp", true)]
     [InlineData("ssl.crl", false)]
-    public async Task A_certificate_of_which_nobody_knows_whether_it_is_revoked_is_served_only_if_nobody_asks(string key, bool asks)
+    public async Task Certificate_with_unknown_revocation_status_is_accepted_only_if_checks_are_off(string key, bool asks)
     {
         ServerConfiguration configuration = ServerConfigurationOf([$"-Dzookeeper.{key}={(asks ? "true" : "false")}"]);
         Assert.Equal(asks, configuration.Options.Tls.ChecksRevocation);
@@ -29,7 +29,7 @@ public sealed class RevocationTests
     [InlineData("ocsp.enable")]
     [InlineData("jdk.tls.server.protocols")]
     [InlineData("jdk.tls.server.cipherSuites")]
-    public void A_choice_made_for_Javas_TLS_stops_the_start(string key)
+    public void Unsupported_Java_TLS_property_prevents_the_start(string key)
     {
         ServerConfigurationException refused = Assert.Throws<ServerConfigurationException>(() => ServerConfigurationOf([$"-D{key}=true"]));
         Assert.Contains(key, refused.Message, StringComparison.Ordinal);
@@ -37,7 +37,8 @@ public sealed class RevocationTests
     }
 
     [Fact]
-    public void What_is_so_anyway_may_be_asked_for() => ServerConfigurationOf(["-Djdk.tls.rejectClientInitiatedRenegotiation=true"]);
+    public void Java_TLS_property_that_matches_the_actual_behavior_is_accepted() =>
+        ServerConfigurationOf(["-Djdk.tls.rejectClientInitiatedRenegotiation=true"]);
 
     private static ServerConfiguration ServerConfigurationOf(string[] definitions)
     {

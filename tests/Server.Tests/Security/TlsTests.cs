@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Who is let in through TLS, as whom, and who is not.</summary>
+/// <summary>Which clients TLS admits, and with which identity.</summary>
 public sealed class TlsTests
 {
     [Theory]
@@ -25,13 +25,13 @@ public sealed class TlsTests
         GetAclResponse acl = (await client.CallAsync(OpCode.GetAcl, new GetAclRequest("/mine"))).As<GetAclResponse>();
         Assert.Equal([new Acl(Permissions.All, "x509", "CN=bob,O=Example\\, Inc.")], acl.Acl!);
 
-        // The plain port is another way to the same tree, but proves nothing.
+        // The plain port serves the same tree, but grants no certificate identity.
         using RawClient plain = await world.Server.ConnectAsync();
         Assert.Equal(ErrorCode.NoAuth, (await plain.CallAsync(OpCode.GetData, new GetDataRequest("/mine", false))).Header.Error);
     }
 
     [Fact]
-    public async Task Who_shows_a_certificate_that_cannot_be_trusted_is_turned_away()
+    public async Task Client_without_a_trusted_certificate_is_rejected()
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         TestAuthority good = world.Authority;
@@ -49,14 +49,14 @@ public sealed class TlsTests
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    internal async Task A_missing_certificate_is_noticed_in_every_version(SslProtocols version)
+    internal async Task Client_without_a_certificate_is_rejected_in_every_TLS_version(SslProtocols version)
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         Assert.False(await world.IsServedAsync(null, version));
     }
 
     [Fact]
-    public async Task Where_a_certificate_is_wanted_none_is_fine_and_a_bad_one_is_not()
+    public async Task ClientAuth_want_accepts_a_missing_certificate_but_rejects_an_untrusted_one()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.Want);
         using TestAuthority other = new();
@@ -66,7 +66,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task Where_none_is_asked_for_nobody_gets_an_identity_by_it()
+    public async Task ClientAuth_none_grants_no_certificate_identity()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.None);
         using RawClient client = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
@@ -75,7 +75,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task A_chain_of_intermediates_leads_to_the_root()
+    public async Task Client_certificate_is_accepted_only_with_its_chain_of_intermediates()
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         TestAuthority issuer = world.Authority;
@@ -94,7 +94,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task The_super_users_certificate_opens_everything()
+    public async Task Superuser_certificate_bypasses_ACLs()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Security.SuperSubject = "CN=root");
         using RawClient bob = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
@@ -105,7 +105,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task A_certificate_must_name_the_address_if_that_is_asked()
+    public async Task Client_certificate_must_contain_the_clients_address_if_verification_is_on()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.VerifyClientAddress = true);
         Assert.True(await world.IsServedAsync(world.Authority.Issue("CN=bob")));
@@ -119,7 +119,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task A_session_moves_between_the_ports()
+    public async Task Session_can_move_from_the_TLS_port_to_the_plain_port()
     {
         await using TlsWorld world = await TlsWorld.StartAsync();
         using RawClient secure = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
@@ -132,7 +132,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task One_port_takes_TLS_and_plain_text()
+    public async Task Unified_port_accepts_TLS_and_plain_text()
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) =>
         {

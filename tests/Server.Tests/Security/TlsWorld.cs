@@ -9,7 +9,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>A server with certificates, and clients with good and bad ones.</summary>
+/// <summary>A TLS server with its certificate authority, and helpers that connect clients to it.</summary>
 internal sealed class TlsWorld : IAsyncDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -38,7 +38,7 @@ internal sealed class TlsWorld : IAsyncDisposable
         return world;
     }
 
-    /// <summary>A connected client that has done its handshake of TLS.</summary>
+    /// <summary>Connects and completes the TLS handshake, without opening a session.</summary>
     public async Task<RawClient> DialAsync(X509Certificate2? certificate, IPEndPoint? endpoint = null, SslProtocols protocols = SslProtocols.None)
     {
         RawClient client = await RawClient.DialAsync(endpoint ?? Secure);
@@ -63,7 +63,7 @@ internal sealed class TlsWorld : IAsyncDisposable
     }
 
     /// <summary>
-    /// Whether a client with this certificate gets a session. In version 1.3 it learns only behind its own handshake that it was refused.
+    /// Whether a client with this certificate gets a session. In TLS 1.3, a client learns of a rejection only after its handshake.
     /// </summary>
     public async Task<bool> IsServedAsync(X509Certificate2? certificate, SslProtocols protocols = SslProtocols.None)
     {
