@@ -27,7 +27,7 @@ public sealed class HandshakeTests
     [InlineData(true, 37)]
     [InlineData(false, 37)]
     [InlineData(null, 36)]
-    public void The_answer_has_the_last_byte_only_if_the_request_had_it(bool? readOnly, int expected)
+    public void Response_has_the_read_only_byte_only_if_the_request_had_it(bool? readOnly, int expected)
     {
         TestClient client = _driver.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 6000, 0, null, readOnly));
@@ -40,7 +40,7 @@ public sealed class HandshakeTests
     [Theory]
     [InlineData(true, 37)]
     [InlineData(null, 36)]
-    public void A_refusal_is_all_zeros_and_then_the_end(bool? readOnly, int expected)
+    public void Unknown_session_gets_a_zeroed_response_and_is_disconnected(bool? readOnly, int expected)
     {
         TestClient client = _driver.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 6000, 0x4711, new byte[16], readOnly));
@@ -53,7 +53,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void The_answer_waits_for_the_disk()
+    public void Handshake_is_answered_only_after_the_session_is_durable()
     {
         _driver.AutoPersist = false;
         TestClient client = _driver.Accept();
@@ -66,7 +66,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_client_that_has_seen_more_is_sent_away_without_a_word()
+    public void Client_that_has_seen_a_later_zxid_is_disconnected_without_a_response()
     {
         TestClient client = _driver.Accept();
         client.SendConnect(new ConnectRequest(0, _driver.Replica.LastProcessed.Value + 1, 6000, 0, new byte[16], false));
@@ -75,7 +75,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_session_is_taken_up_again_with_a_new_timeout()
+    public void Resumed_session_uses_the_new_timeout()
     {
         TestClient first = _driver.Connect(20_000);
         first.Disconnect();
@@ -87,9 +87,9 @@ public sealed class HandshakeTests
         Assert.Equal(CloseReason.SessionExpired, second.Closed);
     }
 
-    /// <summary>Until the disk has written what was on its way, the client has no answer, and cannot say a word.</summary>
+    /// <summary>Until the pending writes are durable, the client has no handshake response and cannot send pings.</summary>
     [Fact]
-    public void A_session_does_not_expire_while_its_client_is_back_and_waits_for_the_disk()
+    public void Session_does_not_expire_while_its_resume_waits_for_the_disk()
     {
         TestClient first = _driver.Connect(4000);
         first.Made("/e", CreateMode.Ephemeral);
@@ -111,7 +111,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Coming_back_closes_the_old_connection_even_with_a_wrong_password()
+    public void Resume_attempt_closes_the_old_connection_even_with_a_wrong_password()
     {
         TestClient first = _driver.Connect();
         TestClient thief = _driver.Accept();
@@ -124,7 +124,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Where_passwords_are_keyed_nobody_cuts_off_a_client_by_its_session_id()
+    public void Wrong_password_does_not_close_the_old_connection_if_passwords_are_keyed()
     {
         ReplicaDriver driver = new(new ReplicaOptions
         {
@@ -161,7 +161,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void An_ended_session_is_not_taken_up_again()
+    public void Closed_session_cannot_be_resumed()
     {
         TestClient client = _driver.Connect();
         client.Call(OpCode.CloseSession, default(EmptyRecord));
@@ -171,7 +171,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_session_that_is_ending_is_not_taken_up_again()
+    public void Session_with_an_uncommitted_expiry_cannot_be_resumed()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -180,7 +180,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Somebody_who_leaves_before_the_answer_leaves_a_session_that_expires()
+    public void Session_of_a_client_that_disconnects_before_the_response_expires()
     {
         _driver.AutoPersist = false;
         TestClient client = _driver.Accept();
@@ -195,7 +195,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void A_handshake_that_is_none_ends_the_connection()
+    public void Malformed_handshake_closes_the_connection()
     {
         TestClient client = _driver.Accept();
         client.SendFrame([1, 2, 3]);

@@ -9,7 +9,7 @@ public sealed class SessionLifeTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void A_silent_session_expires_after_its_timeout_and_before_one_tick_more()
+    public void Silent_session_expires_within_one_tick_after_its_timeout()
     {
         TestClient client = _driver.Connect(4000);
         client.Made("/e", CreateMode.Ephemeral);
@@ -34,7 +34,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void The_replica_says_when_it_wants_to_be_woken()
+    public void NextTickAt_is_the_deadline_of_the_next_session_expiry()
     {
         TestClient client = _driver.Connect(4000);
         long deadline = _driver.Replica.NextTickAt;
@@ -63,7 +63,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void Ephemerals_on_their_way_go_with_the_session()
+    public void Closing_a_session_deletes_its_uncommitted_ephemerals()
     {
         TestClient client = _driver.Connect();
         client.Made("/gone", CreateMode.Ephemeral);
@@ -78,7 +78,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void A_path_that_went_to_another_session_stays()
+    public void Closing_a_session_keeps_a_path_that_another_session_has_recreated()
     {
         TestClient first = _driver.Connect();
         TestClient second = _driver.Connect();
@@ -94,7 +94,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void Requests_behind_the_close_get_no_answer()
+    public void Requests_after_CloseSession_are_ignored()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -119,7 +119,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void A_session_can_be_ended_by_order_once()
+    public void ExpireSession_succeeds_only_once_per_session()
     {
         TestClient client = _driver.Connect();
         client.Made("/e", CreateMode.Ephemeral);

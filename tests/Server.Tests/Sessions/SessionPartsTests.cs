@@ -20,7 +20,7 @@ public sealed class SessionPartsTests
     public void Session_zero_has_no_password() => Assert.False(SessionPassword.Matches(0, SessionPassword.For(0)));
 
     [Fact]
-    public void Ids_hold_the_server_and_a_clock_and_count_on()
+    public void Session_ids_combine_the_server_id_and_the_clock_and_then_increment()
     {
         var ids = new SessionIds(1, 0x12_3456_789A);
         Assert.Equal(0x0112_3456_789A_0000, ids.Next());
@@ -28,10 +28,10 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void Only_forty_bits_of_the_clock_count() => Assert.Equal(0x05FF_FFFF_FFFF_0000, new SessionIds(5, -1).Next());
+    public void Session_id_uses_only_forty_bits_of_the_clock() => Assert.Equal(0x05FF_FFFF_FFFF_0000, new SessionIds(5, -1).Next());
 
     [Fact]
-    public void The_mark_of_containers_is_no_session() => Assert.Equal(long.MinValue + 1, new SessionIds(0x80, 0).Next());
+    public void Session_ids_skip_the_container_owner_value() => Assert.Equal(long.MinValue + 1, new SessionIds(0x80, 0).Next());
 
     [Theory]
     [InlineData(0, 4000, 6000)]
@@ -66,7 +66,7 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void A_session_that_has_ended_is_remembered_for_a_time_even_if_no_other_one_ends()
+    public void Ended_session_is_forgotten_on_time_even_if_no_other_session_ends()
     {
         var ended = new EndedSessions(1000);
         ended.Add(1, 0);
@@ -80,7 +80,7 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void A_touch_moves_the_deadline_either_way()
+    public void Touch_can_extend_or_shorten_the_deadline()
     {
         var expiry = new SessionExpiry(1000);
         var session = new Session(1, 5000);

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Sessions;
 
-/// <summary>Passwords made from a secret, and their life beside Apache's.</summary>
+/// <summary>Session passwords derived from a secret, and how they coexist with Apache's passwords.</summary>
 public sealed class SessionPasswordTests
 {
     private const long Since = 0x100000000000010;
@@ -29,7 +29,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void A_session_older_than_the_secret_may_come_with_either_password()
+    public void Session_older_than_the_secret_accepts_either_password()
     {
         SessionPasswords keyed = new(Secret, Since);
         Assert.True(keyed.Matches(Since - 1, SessionPassword.For(Since - 1)));
@@ -41,7 +41,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void Where_servers_share_the_secret_the_clock_in_a_session_tells_whether_it_is_older()
+    public void With_a_shared_secret_the_clock_in_the_session_id_decides_whether_it_predates_the_secret()
     {
         SessionPasswords shared = new(Secret, Since) { AreShared = true };
         const long server = 0x700000000000000;
@@ -68,7 +68,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void No_session_passes_for_older_than_the_secret_because_the_clock_was_set_back()
+    public void New_session_does_not_predate_the_secret_after_the_clock_is_set_back()
     {
         ReplicaDriver driver = new(new ReplicaOptions
         {
@@ -84,7 +84,7 @@ public sealed class SessionPasswordTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_server_that_has_always_had_the_secret_takes_only_Apaches_sessions_for_older(bool isMember)
+    public void Server_that_always_had_the_secret_accepts_Apache_passwords_only_for_Apache_session_ids(bool isMember)
     {
         SessionPasswords keyed = new(Secret, SessionIds.First(3, SessionPasswords.AlwaysKeyedMilliseconds)) { AreShared = isMember };
         long own = SessionIds.First(1, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds());
@@ -114,7 +114,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void The_ids_of_server_255_begin_with_its_number()
+    public void Session_ids_of_server_255_start_with_its_id()
     {
         ReplicaDriver driver = new(new ReplicaOptions { ServerId = 255, SessionIdSeedMilliseconds = 1 });
 
@@ -122,7 +122,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void Guesses_do_not_hit()
+    public void Random_passwords_never_match()
     {
         SessionPasswords keyed = new(Secret, Since);
         Random chance = new(20261120);
