@@ -12,7 +12,7 @@ public sealed class CompactTextTests
     ];
 
     [Fact]
-    public void Texts_are_equal_to_their_own_bytes_and_to_no_others()
+    public void Text_equals_only_its_own_UTF8_bytes()
     {
         foreach (string left in Texts)
         {

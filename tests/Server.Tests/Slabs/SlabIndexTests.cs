@@ -13,7 +13,7 @@ public sealed class SlabIndexTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void It_finds_what_a_dictionary_finds(int seed)
+    public void Index_matches_a_dictionary_under_random_changes(int seed)
     {
         var random = new Random(seed);
         var model = new Dictionary<int, int>();
@@ -45,7 +45,7 @@ public sealed class SlabIndexTests
     }
 
     [Fact]
-    public void Emptied_it_starts_anew()
+    public void Emptied_slab_allocates_from_the_first_slot_again()
     {
         for (int round = 0; round < 3; round++)
         {
@@ -67,7 +67,7 @@ public sealed class SlabIndexTests
     [InlineData(6000)]
     [InlineData(8191)]
     [InlineData(8193)]
-    public void Room_made_beforehand_changes_nothing_but_the_time(int reserved)
+    public void Reserving_capacity_does_not_change_slots_or_lookups(int reserved)
     {
         _index.Reserve(reserved);
         for (int key = 0; key < 20_000; key++)
@@ -78,7 +78,7 @@ public sealed class SlabIndexTests
     }
 
     [Fact]
-    public void A_slot_is_all_zero_when_it_is_taken_again()
+    public void Reused_slot_is_zeroed()
     {
         int first = Add(7);
         Add(8);
@@ -89,7 +89,7 @@ public sealed class SlabIndexTests
     }
 
     [Fact]
-    public void Buckets_stay_short_while_it_grows()
+    public void Buckets_stay_short_as_the_index_grows()
     {
         int longest = 0;
         for (int key = 0; key < 100_000; key++)

@@ -5,7 +5,7 @@ namespace Coordination.Server.Tests.Slabs;
 public sealed class SlabTests
 {
     [Fact]
-    public void Entries_stay_what_they_are_while_it_grows()
+    public void Entries_keep_their_values_as_the_slab_grows()
     {
         const int Count = 10_000;
         Slab<Entry> slab = new();
@@ -19,9 +19,9 @@ public sealed class SlabTests
         Assert.All(Enumerable.Range(1, Count), slot => Assert.Equal(slot, slab[slot].Value));
     }
 
-    /// <summary>A server has several, and whoever runs many small ones, as tests do, pays for each.</summary>
+    /// <summary>A server has several slabs, so their minimum size matters when many small servers run in one process.</summary>
     [Fact]
-    public void One_with_little_in_it_takes_little()
+    public void Slab_with_few_entries_allocates_little()
     {
         Slab<Entry> slab = new();
         long before = GC.GetAllocatedBytesForCurrentThread();
