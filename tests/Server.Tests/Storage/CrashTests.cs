@@ -6,9 +6,10 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// The power fails during each operation of a life of the server, in every way where few pieces were under way, else in many: what was
-/// acknowledged is there, what is there was written, nothing needs a hand. One exception is allowed, rarely: where a lost sector and one changed byte explain a wrong checksum
-/// equally well, the start is refused, because a wrong guess would drop what was acknowledged.
+/// Cuts the power at each disk operation of a server's run. All outcomes are tried if few writes were in flight, and a random sample
+/// otherwise. Recovery must keep everything acknowledged, invent nothing and need no manual repair. One rare exception is allowed: the
+/// start is refused if a lost sector and a changed byte explain a bad checksum equally well, because a wrong guess would drop acknowledged
+/// data.
 /// </summary>
 public sealed class CrashTests
 {
@@ -53,7 +54,7 @@ public sealed class CrashTests
     }
 
     [Fact]
-    public void A_failed_sync_ends_the_log_and_loses_nothing_acknowledged()
+    public void Failed_fsync_stops_further_appends_and_loses_nothing_acknowledged()
     {
         SimulatedDisk whole = new();
         Count(whole);
@@ -70,7 +71,7 @@ public sealed class CrashTests
     }
 
     [Fact]
-    public void A_full_disk_in_the_middle_of_any_write_ends_the_log_and_loses_nothing_acknowledged()
+    public void Full_disk_during_any_write_stops_further_appends_and_loses_nothing_acknowledged()
     {
         SimulatedDisk whole = new();
         Count(whole);
@@ -93,7 +94,7 @@ public sealed class CrashTests
         return disk.Operations;
     }
 
-    /// <returns>One more than the most if there are more.</returns>
+    /// <returns>The number of outcomes, or <c>most + 1</c> if there are more.</returns>
     private static int CountOutcomes(SimulatedDisk crashed, int most)
     {
         EveryOutcome outcome = new();
@@ -145,7 +146,7 @@ public sealed class CrashTests
         GoOn(disk, life, where);
     }
 
-    /// <summary>What is left is right, takes more, and has that after one more crash.</summary>
+    /// <summary>Asserts that the recovered state is correct, accepts appends, and keeps them through another crash.</summary>
     private static void GoOn(SimulatedDisk disk, Life life, string where)
     {
         long last = Check(disk, life, where);
@@ -189,7 +190,7 @@ public sealed class CrashTests
         }
     }
 
-    /// <summary>Starts, writes in batches of every size, rolls, snapshots, purges, ends, starts again.</summary>
+    /// <summary>A workload that starts the engine three times, appends batches of various sizes, rolls, snapshots and purges.</summary>
     private sealed class Life(SimulatedDisk disk)
     {
         public StorageEngine? Engine { get; private set; }

@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Random lives of a member under changing leaders against a model, with crashes: what the disk confirmed is there afterwards, and what is
-/// there was ordered, in order. Between two orders nothing is half done.
+/// Checks a member's disk commands against a model, with random leader changes and crashes. Confirmed work must survive, only requested
+/// work may appear, in order, and no command may be left half done.
 /// </summary>
 public sealed class DiskOrdersTests
 {
@@ -23,7 +23,7 @@ public sealed class DiskOrdersTests
     };
 
     [Fact]
-    public void Entries_of_several_turns_become_durable_with_one_sync_and_orders_keep_their_place()
+    public void Entries_of_several_iterations_share_one_fsync_and_commands_keep_their_order()
     {
         SimulatedDisk disk = new();
         using StorageEngine engine = Open(disk);
@@ -76,7 +76,7 @@ public sealed class DiskOrdersTests
     }
 
     [Fact]
-    public void Random_lives_with_crashes_lose_nothing_that_was_confirmed()
+    public void Random_runs_with_crashes_lose_nothing_that_was_confirmed()
     {
         int seeds = ProofScale.Of(50, 600, 5000);
         int crashes = 0;
@@ -105,14 +105,13 @@ public sealed class DiskOrdersTests
     }
 
     /// <summary>
-    /// The model: a history of zxids, of which a beginning is in the snapshot that was last installed. Leaders come and go; each cuts the
-    /// history, or replaces it, or continues it.
+    /// The model: a history of zxids whose prefix is in the last installed snapshot. Each new leader truncates, replaces or extends it.
     /// </summary>
     private sealed class Member(int seed, HashSet<DiskCompletionKind> seen)
     {
         private readonly Random _random = new(seed);
 
-        // An epoch has one leader, and so one transaction before each.
+        // An epoch has one leader, so each zxid has exactly one predecessor.
         private readonly Dictionary<Zxid, Zxid> _before = [];
         private SimulatedDisk _disk = new();
         private List<Zxid> _confirmed = [Zxid.Zero];
@@ -172,7 +171,7 @@ public sealed class DiskOrdersTests
             }
         }
 
-        // Of no state before the oldest snapshot: the logs behind that one may have been purged, and no server is in such a state.
+        // Never snapshots a state before the oldest snapshot. Its logs may have been purged, and no real server is in such a state.
         private void WriteSnapshot(StorageEngine engine, List<Zxid> history)
         {
             int oldest = history.FindIndex(zxid => zxid >= Oldest());
@@ -225,7 +224,7 @@ public sealed class DiskOrdersTests
                 work.Add(batch, []);
         }
 
-        // Sometimes where there is nothing; otherwise where a snapshot precedes the cut.
+        // Truncates at a zxid that does not exist, or at one that a snapshot precedes.
         private void Truncate(DiskWork work, List<Zxid> history)
         {
             if (_random.Next(3) == 0)

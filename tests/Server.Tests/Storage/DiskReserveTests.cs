@@ -13,7 +13,7 @@ public sealed class DiskReserveTests
     [InlineData(10 * Gibi, Gibi / 2)]
     [InlineData(100 * Gibi, Gibi)]
     [InlineData(20 * Mebi, Mebi)]
-    public void The_mark_is_a_twentieth_of_the_file_system_and_a_gibibyte_at_most(long total, long mark)
+    public void Default_reserve_is_five_percent_of_the_file_system_and_at_most_one_GiB(long total, long mark)
     {
         _disk.Room = new DiskSpace(total, total);
         DiskReserve reserve = Reserve(bytes: null);
@@ -22,7 +22,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Writes_stop_below_the_mark_and_come_back_a_quarter_above_it()
+    public void Writes_stop_below_the_reserve_and_resume_at_125_percent_of_it()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         Assert.Equal((false, false), Look(100 * Mebi));
@@ -40,7 +40,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void The_last_quarter_is_for_sessions_that_are_there_and_what_makes_room_may_use_the_rest()
+    public void Last_quarter_of_the_reserve_is_kept_for_existing_sessions_and_snapshots_that_free_space_may_use_the_rest()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])
@@ -59,7 +59,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void A_snapshot_uses_the_reserve_only_where_writes_are_refused_already()
+    public void Snapshot_uses_the_reserve_only_if_writes_are_already_refused()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Room = new DiskSpace(120 * Mebi, Gibi);
@@ -73,7 +73,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void A_snapshot_is_a_file_too_and_the_next_log_is_another()
+    public void Snapshot_needs_free_inodes_for_itself_and_the_next_log()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Room = new DiskSpace(Gibi, Gibi, 4);
@@ -88,7 +88,7 @@ public sealed class DiskReserveTests
     [InlineData(110, 8, 7, false)]
     [InlineData(99, 70, 25, false)]
     [InlineData(99, 70, 26, true)]
-    public void A_snapshot_is_worth_as_much_room_as_it_takes_or_as_is_missing(long free, long length, long gain, bool isWorthIt)
+    public void Snapshot_is_worthwhile_only_if_it_frees_its_own_size_or_the_missing_space(long free, long length, long gain, bool isWorthIt)
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Room = new DiskSpace(free * Mebi, Gibi);
@@ -97,7 +97,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Few_files_that_can_be_created_are_a_reserve_too()
+    public void Shortage_of_inodes_also_triggers_the_reserve()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long files, bool isReached, bool sessions) in ((long, bool, bool)[])

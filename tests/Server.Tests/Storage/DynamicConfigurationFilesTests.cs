@@ -12,7 +12,7 @@ public sealed class DynamicConfigurationFilesTests
     private static readonly double[] Survivals = [0, 1, 0.5, 0.9, 0.1];
 
     [Fact]
-    public void The_static_file_loses_its_members_and_points_to_the_dynamic_one()
+    public void Rewrite_replaces_the_members_in_the_static_file_with_the_path_of_the_dynamic_file()
     {
         const string before = """
             # Ours.
@@ -58,7 +58,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void What_a_proposed_configuration_is_to_replace_is_found_whatever_stands_in_the_static_file()
+    public void Configuration_replaced_by_a_proposal_is_found_regardless_of_the_static_file()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);
@@ -72,7 +72,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void What_is_no_configuration_is_refused_by_its_name()
+    public void Missing_or_invalid_configuration_file_is_refused()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);
@@ -86,7 +86,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void After_every_crash_the_old_configuration_is_there_with_the_proposed_one_or_the_new_one()
+    public void Every_crash_leaves_the_old_configuration_with_its_proposal_or_the_new_configuration()
     {
         SimulatedDisk whole = Disk();
         Run(whole);

@@ -13,7 +13,7 @@ internal static class Entries
     private const int SetData = 5;
     private const int ErrorTransaction = -1;
 
-    /// <summary>A batch of transactions with consecutive zxids; <paramref name="make"/> says what each is.</summary>
+    /// <summary>A batch of transactions with consecutive zxids. <paramref name="make"/> creates each entry.</summary>
     public static LogBatch Batch(long first, int count, Func<long, byte[]>? make = null)
     {
         LogBatch batch = new();
@@ -30,7 +30,7 @@ internal static class Entries
         batch.Entries.Add(new LogEntrySpan(new Zxid(zxid), offset, entry.Length));
     }
 
-    /// <summary>A session begins.</summary>
+    /// <summary>A createSession transaction.</summary>
     public static byte[] Session(long zxid)
     {
         byte[] entry = Header(zxid, CreateSession, 4);
@@ -38,7 +38,7 @@ internal static class Entries
         return entry;
     }
 
-    /// <summary>A validation failed; the shortest transaction there is, and it changes nothing.</summary>
+    /// <summary>An error transaction, which is the shortest kind and changes nothing.</summary>
     public static byte[] Error(long zxid)
     {
         byte[] entry = Header(zxid, ErrorTransaction, 4);
@@ -46,7 +46,7 @@ internal static class Entries
         return entry;
     }
 
-    /// <summary>Data of any length; bytes that are never zero, and different for each zxid.</summary>
+    /// <summary>A setData transaction with nonzero data that differs for each zxid.</summary>
     public static byte[] Data(long zxid, int length)
     {
         byte[] path = Encoding.UTF8.GetBytes("/a");
@@ -57,7 +57,7 @@ internal static class Entries
         at = at[(4 + path.Length)..];
         BinaryPrimitives.WriteInt32BigEndian(at, length);
 
-        // Never zero, and without a period that a sector's sum could hide.
+        // The bytes are nonzero and not periodic, so that losing a sector changes the checksum.
         uint state = (uint)zxid;
         for (int i = 0; i < length; i++)
         {

@@ -12,7 +12,7 @@ public sealed class EpochFilesTests
     private static readonly double[] Survivals = [0, 1, 0.5, 0.9, 0.1];
 
     [Fact]
-    public void Missing_files_are_made_with_the_epoch_of_the_log()
+    public void Missing_files_are_created_with_the_epoch_of_the_log()
     {
         SimulatedDisk disk = new();
         var epochs = EpochFiles.Open(disk, Directory, Zxid.Create(3, 7));
@@ -22,7 +22,7 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void What_was_saved_is_read_again_and_apaches_text_too()
+    public void Saved_epochs_are_read_back_and_only_the_first_line_counts()
     {
         SimulatedDisk disk = new();
         EpochFiles.Open(disk, Directory, Zxid.Zero).Save(5, 4);
@@ -34,14 +34,14 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void A_promise_below_the_history_is_refused_with_advice()
+    public void Accepted_epoch_below_the_current_epoch_is_refused_with_advice()
     {
         SimulatedDisk disk = Disk(accepted: 3, current: 4);
         string message = Assert.Throws<DataDirectoryException>(() => EpochFiles.Open(disk, Directory, Zxid.Create(4, 1))).Message;
         Assert.Contains("write 4 into it", message, StringComparison.Ordinal);
         Assert.Equal("3", Text(disk, EpochFiles.AcceptedName));
 
-        // Lost alone, it is as old as the log, as Apache has it.
+        // If only acceptedEpoch is missing, it defaults to the epoch of the log, as in Apache.
         disk.Delete(Path.Combine(Directory, EpochFiles.AcceptedName));
         Assert.Throws<DataDirectoryException>(() => EpochFiles.Open(disk, Directory, Zxid.Create(3, 1)));
         Assert.Equal(4, EpochFiles.Open(disk, Directory, Zxid.Create(4, 1)).Accepted);
@@ -65,7 +65,7 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void Epochs_never_fall_and_none_is_announced_before_it_is_promised()
+    public void Epochs_cannot_decrease_or_be_used_before_they_are_accepted()
     {
         var epochs = EpochFiles.Open(Disk(accepted: 6, current: 4), Directory, Zxid.Zero);
         Assert.Throws<InvalidOperationException>(() => epochs.Save(5, 4));
@@ -98,7 +98,7 @@ public sealed class EpochFilesTests
         }
     }
 
-    /// <summary>The format has no checksum; but no flip may make a member believe what breaks the order of the epochs.</summary>
+    /// <summary>The format has no checksum, but a flipped bit must never produce epochs that are out of order.</summary>
     [Fact]
     public void Every_flipped_bit_is_refused_or_keeps_the_order_of_the_epochs()
     {
@@ -159,7 +159,9 @@ public sealed class EpochFilesTests
 
     private static string Text(SimulatedDisk disk, string name) => Encoding.UTF8.GetString(disk.Get(Path.Combine(Directory, name)));
 
-    /// <summary>Follows leaders of several epochs; some of them are lost between entries and epoch.</summary>
+    /// <summary>
+    /// Follows the leaders of several epochs. Some leaders are lost after their entries are logged but before their epoch is saved.
+    /// </summary>
     private sealed class Life(SimulatedDisk disk)
     {
         public int Accepted { get; private set; }

@@ -1,15 +1,15 @@
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Chance that goes through everything that can happen instead of drawing from it: each question whether a piece survives is answered with yes
-/// the first time and with no the next, the last one first, as a counter goes on.
+/// A <see cref="Random"/> that enumerates all outcomes of a crash instead of sampling them. Each decision on whether a write survives is
+/// first true and later false, in the order of a binary counter.
 /// </summary>
 internal sealed class EveryOutcome : Random
 {
     private readonly List<bool> _answers = [];
     private int _asked;
 
-    /// <summary>To be held against a chance of one half: below it the piece survives.</summary>
+    /// <summary>Returns a value below 0.5 if the write survives. Use it with a survival probability of 0.5.</summary>
     public override double NextDouble()
     {
         if (_asked == _answers.Count)
@@ -17,8 +17,8 @@ internal sealed class EveryOutcome : Random
         return _answers[_asked++] ? 0 : 0.75;
     }
 
-    /// <summary>Begins the next outcome.</summary>
-    /// <returns>False if that was the last one.</returns>
+    /// <summary>Advances to the next outcome.</summary>
+    /// <returns>False if no outcome remains.</returns>
     public bool MoveOn()
     {
         _asked = 0;

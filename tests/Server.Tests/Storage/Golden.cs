@@ -3,7 +3,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>What a directory yields when it is opened: the snapshot's zxid and every entry behind it, or the refusal.</summary>
+/// <summary>The result of opening a directory: the snapshot's zxid and all later entries, or the exception.</summary>
 internal sealed record Outcome(Zxid Snapshot, IReadOnlyList<(Zxid Zxid, byte[] Entry)> Entries, IReadOnlyList<string> Notes, StorageException? Refusal)
 {
     public long Last => Entries.Count > 0 ? Entries[^1].Zxid.Value : Snapshot.Value;
@@ -45,7 +45,7 @@ internal static class Golden
 
     public static string File(string name) => Path.Combine(Directory, "version-2", name);
 
-    /// <summary>Where each record of a log begins, and at the end where the data ends.</summary>
+    /// <summary>The offset of each record in a log, followed by the offset where the data ends.</summary>
     public static List<int> Records(byte[] log)
     {
         List<int> offsets = [FileHeader.Length];

@@ -9,7 +9,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>A directory and the state after each of its transactions, to hold against what becomes of it when it is damaged.</summary>
+/// <summary>A directory and the state after each of its transactions, as the reference for recovery from damaged copies.</summary>
 internal sealed class GoldenStates
 {
     private const string Root = "/golden";
@@ -42,24 +42,24 @@ internal sealed class GoldenStates
 
     public IReadOnlyDictionary<string, byte[]> Files { get; }
 
-    /// <summary>The last transaction.</summary>
+    /// <summary>The last zxid.</summary>
     public long Last { get; }
 
-    /// <summary>Opens a directory, rebuilds the tree, and says at which transaction it is; a state that never was fails the test.</summary>
-    /// <exception cref="StorageException">The refusal.</exception>
+    /// <summary>Opens a directory, rebuilds the tree and returns its last zxid. Fails the test if that state never existed.</summary>
+    /// <exception cref="StorageException">The directory was refused.</exception>
     public (long Last, IReadOnlyList<string> Notes) Open(MutantDisk disk)
     {
         using StorageEngine engine = StorageEngine.Open(disk, Options);
         if (engine.Recovery.Snapshot is null)
             return (-1, engine.Recovery.Notes);
 
-        // The same bytes give the same tree; only what is new has to be rebuilt.
+        // Identical bytes give an identical tree, so each distinct input is rebuilt only once.
         UInt128 read = Hash(disk.Files[engine.Recovery.Snapshot.Value.Path]) + (UInt128)engine.Recovery.Snapshot.Value.Last.Value;
         engine.Recovery.Replay((_, entry) => read = (read * 31) + Hash(entry));
         if (_rebuilt.TryGetValue(read, out long known))
             return (known, engine.Recovery.Notes);
 
-        // On two threads, as a start does where there is much; all other tests start with little.
+        // Use read-ahead as a start with a large database does. The other tests have too little data to enable it.
         RecoveredState state = StateRebuild.Run(engine.Recovery, loadAhead: true, replayAhead: true, out _);
         long last = state.LastZxid.Value;
         Assert.True(_states.TryGetValue(last, out UInt128 expected) && expected == Fingerprint(state), $"a state at 0x{last:x} that never was");
@@ -67,7 +67,7 @@ internal sealed class GoldenStates
         return (last, engine.Recovery.Notes);
     }
 
-    /// <summary>Everything that is persistent, whatever the numbers of access lists and the order of znodes.</summary>
+    /// <summary>A hash of all persistent state that ignores ACL IDs and the order of znodes.</summary>
     private static UInt128 Fingerprint(RecoveredState state)
     {
         using FrameBuffer body = new();
@@ -91,7 +91,7 @@ internal sealed class GoldenStates
             writer.WriteString(path);
             byte[]? data = reader.ReadBuffer();
 
-            // What a quota counts is the server's own note and stands in no transaction.
+            // Quota usage is computed by the server and is not in any transaction.
             writer.WriteBuffer(path.EndsWith("/zookeeper_stats", StringComparison.Ordinal) ? null : data);
             long acl = reader.ReadInt64();
             writer.WriteAcls(lists.GetValueOrDefault(acl) ?? Acl.Open);

@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Directories recorded from Apache, whole and damaged. Whatever happens to a file, the outcome is the recorded state, an exact prefix
-/// where only an unacknowledged end can be missing, or a refusal that names the file; nothing else.
+/// Directories recorded from Apache, intact and damaged. Any damage must result in the recorded state, a prefix that lacks only an
+/// unacknowledged tail, or an error that names the file.
 /// </summary>
 public sealed class GoldenTests
 {
@@ -16,7 +16,7 @@ public sealed class GoldenTests
     [Theory]
     [InlineData("plain", 0, 0xf)]
     [InlineData("restarted", 0x25, 0x3b)]
-    public void A_directory_of_Apaches_is_read(string name, long snapshot, long last)
+    public void Apache_directory_is_recovered(string name, long snapshot, long last)
     {
         Outcome outcome = Outcome.Of(Golden.Load(name));
         Assert.Null(outcome.Refusal);
@@ -26,7 +26,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Any_prefix_of_the_last_log_yields_the_records_that_are_whole()
+    public void Any_prefix_of_the_last_log_yields_its_complete_records()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -70,7 +70,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void A_missing_end_marker_costs_the_last_record_and_is_refused_before_others()
+    public void Missing_end_marker_drops_the_last_record_and_is_refused_in_any_other()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -90,9 +90,9 @@ public sealed class GoldenTests
         }
     }
 
-    /// <summary>Apache's reader takes the record for unfinished, and hides it with all that follow.</summary>
+    /// <summary>Apache's reader treats such a record as unfinished, and ignores it and all later records.</summary>
     [Fact]
-    public void A_changed_end_marker_costs_nothing_and_is_written_again()
+    public void Changed_end_marker_is_repaired_without_losing_a_record()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -110,12 +110,12 @@ public sealed class GoldenTests
         }
     }
 
-    /// <summary>Damage in a log with others behind it, in its first record, and in the last log.</summary>
+    /// <summary>The damage is in the middle of an earlier log, in that log's first record, or in the last log.</summary>
     [Theory]
     [InlineData("log.10", 9)]
     [InlineData("log.10", 0)]
     [InlineData("log.26", 5)]
-    public void Whoever_follows_the_advice_keeps_all_that_precedes_the_damage(string name, int record)
+    public void Following_the_repair_advice_keeps_all_records_before_the_damage(string name, int record)
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Delete(Golden.File("snapshot.25"));
@@ -149,7 +149,7 @@ public sealed class GoldenTests
         byte[] snapshot = golden.Get(Golden.File("snapshot.25"));
         for (int offset = 0; offset < snapshot.Length; offset += ProofScale.Of(97, 11, 1))
         {
-            // Version and database id of the header are covered by the checksum too.
+            // The checksum also covers the version and database ID in the header.
             SimulatedDisk disk = golden.Copy();
             byte[] changed = snapshot.ToArray();
             changed[offset] ^= 0x10;
@@ -161,7 +161,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void A_cut_snapshot_falls_back_to_the_one_before()
+    public void Truncated_snapshot_falls_back_to_the_previous_one()
     {
         SimulatedDisk golden = Golden.Load("restarted");
         Outcome older = Older(golden);
@@ -173,7 +173,7 @@ public sealed class GoldenTests
             disk.Put(Golden.File("snapshot.25"), snapshot[..length]);
             Outcome outcome = Outcome.Of(disk);
 
-            // Cut behind its first seal it is a whole snapshot without a digest, to Apache too.
+            // A file that ends after its first checksum is a valid snapshot without a digest, also for Apache.
             bool isWhole = length == snapshot.Length - digestAndSeal;
             Assert.True(isWhole ? outcome.Snapshot.Value == 0x25 : outcome.IsWithoutLast(0, older), $"cut at {length}");
         }

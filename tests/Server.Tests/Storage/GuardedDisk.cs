@@ -2,7 +2,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Files that may be read and not written, whoever runs the tests: the superuser is refused nothing.</summary>
+/// <summary>Simulates read-only files, because file permissions have no effect when the tests run as root.</summary>
 internal sealed class GuardedDisk(IDisk disk, Predicate<string> isReadOnly) : IDisk
 {
     public IDiskFile Open(string path, DiskOpenMode mode) =>

@@ -20,7 +20,7 @@ public sealed class HistoryFilesTests
         using StorageEngine engine = Reopened(Logged(Epoch(1, 60), rollEvery: 7));
         for (int after = 0; after < 60; after++)
         {
-            // At the start of the epoch there is no entry, but the empty state of the first snapshot.
+            // Counter 0 has no entry, so the history starts at the empty first snapshot.
             Zxid start = after == 0 ? Zxid.Zero : Zxid.Create(1, (uint)after);
             Assert.Equal(start, engine.LocateHistory(Zxid.Create(1, (uint)after), Zxid.Create(1, 60)));
             Assert.Equal(Epoch(1, 60).Skip(after), ReadAll(engine, start, Zxid.Create(1, 60), bytes: 100));
@@ -29,11 +29,11 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void An_entry_that_is_not_ours_is_answered_with_the_one_before_it()
+    public void Unknown_zxid_is_located_at_the_preceding_entry()
     {
         using StorageEngine engine = Reopened(Logged([.. Epoch(2, 9), .. Epoch(5, 9)], rollEvery: 4));
 
-        // The files have one start of an epoch behind the trusted state: the one at which this process began to write.
+        // The only trusted epoch boundary in the files is the one at which this process began to write.
         engine.AppendAndFlush(Batch(Epoch(7, 5)));
         var last = Zxid.Create(7, 5);
         Assert.Equal(Zxid.Create(5, 9), engine.LocateHistory(Zxid.Create(5, 40), last));
@@ -42,9 +42,11 @@ public sealed class HistoryFilesTests
         Assert.Equal(Zxid.Create(5, 8), engine.LocateHistory(Zxid.Create(5, 8), last));
     }
 
-    /// <summary>Apache's servers leave gaps where a snapshot came from a leader; between epochs the numbers do not show them.</summary>
+    /// <summary>
+    /// An Apache server leaves a gap in its logs when it receives a snapshot, and zxids cannot reveal a gap between epochs.
+    /// </summary>
     [Fact]
-    public void Across_epochs_nothing_is_believed_that_is_older_than_the_snapshot_of_the_start()
+    public void History_before_the_startup_snapshot_is_not_trusted_across_an_epoch_boundary()
     {
         SimulatedDisk disk = Logged([.. Epoch(1, 20), .. Epoch(2, 20)], rollEvery: 8, snapshotAt: Zxid.Create(2, 10));
         using StorageEngine engine = StorageEngine.Open(disk, Options);
@@ -53,13 +55,13 @@ public sealed class HistoryFilesTests
         Assert.Null(engine.LocateHistory(Zxid.Create(1, 20), Zxid.Create(2, 20)));
         Assert.Equal(Zxid.Create(2, 1), engine.LocateHistory(Zxid.Create(2, 1), Zxid.Create(2, 20)));
 
-        // What this process wrote it knows.
+        // Entries that this process wrote are known to be contiguous.
         engine.AppendAndFlush(Batch(Epoch(3, 4)));
         Assert.Equal(Zxid.Create(2, 5), engine.LocateHistory(Zxid.Create(2, 5), Zxid.Create(3, 4)));
     }
 
     [Fact]
-    public void More_than_a_part_of_the_snapshot_is_dearer_than_the_snapshot()
+    public void History_is_not_offered_if_it_exceeds_a_fraction_of_the_snapshot_size()
     {
         SimulatedDisk disk = Logged([], rollEvery: 100);
         using StorageEngine engine = StorageEngine.Open(disk, Options);
@@ -81,7 +83,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void A_reader_goes_on_while_the_log_grows_is_rolled_and_purged()
+    public void Reader_continues_while_the_log_is_appended_rolled_and_purged()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options);
         engine.AppendAndFlush(Entries.Batch(1, 20));
@@ -108,9 +110,9 @@ public sealed class HistoryFilesTests
         Assert.Contains(engine.Purge(), path => Path.GetFileName(path) == "log.1");
     }
 
-    /// <summary>Behind what was purged there may be the beginning of a later epoch, and nothing in the files tells that something is missing.</summary>
+    /// <summary>A later epoch may start right after the purged logs, so the remaining files do not reveal the gap.</summary>
     [Fact]
-    public void Across_the_gap_that_purging_leaves_nothing_is_located_and_nothing_is_read()
+    public void History_is_neither_located_nor_read_across_a_purged_gap()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options with { SnapRetainCount = 1 });
         engine.AppendAndFlush(Batch(Epoch(1, 5)));
@@ -122,7 +124,7 @@ public sealed class HistoryFilesTests
             Entries.WriteSnapshot(engine, Zxid.Create(epoch, 5).Value);
         }
 
-        // Located before and opened behind the purge: the gap has come in between.
+        // The purge happens between locating the history and opening it.
         Assert.Equal(Zxid.Zero, engine.LocateHistory(Zxid.Zero, last));
         Assert.NotEmpty(engine.Purge());
         using (HistoryReader reader = engine.OpenHistory(Zxid.Zero, last))
@@ -133,7 +135,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Beyond_the_budget_the_one_that_lags_most_gives_way_and_what_the_snapshots_need_stays()
+    public void Slowest_reader_loses_its_logs_when_pinned_logs_exceed_their_budget()
     {
         long file = new LogLengths().OfOne();
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options with { MaxPinnedLogBytes = 3 * file });
@@ -148,7 +150,7 @@ public sealed class HistoryFilesTests
                 middle = engine.OpenHistory(new Zxid(105), new Zxid(120));
         }
 
-        // The third snapshot from the end is that of 160, in the log from 141 on; three logs before it may be kept: from 81 on.
+        // The third-newest snapshot (160) needs the log from 141. The budget allows three earlier logs, from 81 on.
         engine.Purge();
         Assert.Throws<HistoryGoneException>(() => last.Read(new LogBatch(), 100));
         Assert.True(middle!.Read(new LogBatch(), 100));
@@ -178,14 +180,14 @@ public sealed class HistoryFilesTests
     [InlineData(500, 199, 6)]
     [InlineData(5000, 1000, 0)]
     [InlineData(5000, 0, 7)]
-    public void Logs_stay_for_lagging_members_as_long_as_they_are_cheaper_than_a_snapshot_and_there_is_room(long cheap, long room, int kept)
+    public void Logs_are_kept_for_lagging_members_while_cheaper_than_a_snapshot_and_space_allows(long cheap, long room, int kept)
     {
         (Zxid First, long Length)[] logs = [.. Enumerable.Range(0, 10).Select(static i => (new Zxid((10 * i) + 1), 100L))];
         Assert.Equal(kept, Retention.KeepForLagging(logs, firstKept: 7, cheap, room));
     }
 
     [Fact]
-    public void A_member_keeps_logs_that_no_snapshot_needs_for_those_that_lag_until_the_disk_is_short()
+    public void Logs_for_lagging_members_are_kept_until_disk_space_is_low()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options with { MaxLaggingLogBytes = 1 << 20 });
         for (int zxid = 1; zxid < 201; zxid += 20)
@@ -203,7 +205,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Where_the_disk_is_short_logs_stay_for_those_alone_who_read_them()
+    public void Purge_for_low_disk_space_keeps_only_the_logs_that_are_being_read()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options);
         for (int zxid = 1; zxid < 101; zxid += 20)
@@ -232,7 +234,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Nobody_goes_on_reading_a_history_that_was_cut()
+    public void Truncation_invalidates_open_history_readers()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options);
         engine.AppendAndFlush(Entries.Batch(1, 40));
@@ -246,7 +248,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Damage_in_the_files_means_a_snapshot()
+    public void History_is_not_offered_across_a_damaged_log()
     {
         SimulatedDisk disk = Logged(Epoch(1, 30), rollEvery: 10);
         using StorageEngine engine = StorageEngine.Open(disk, Options);

@@ -4,7 +4,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Torn writes and damage are told apart whatever clients write.</summary>
+/// <summary>Torn writes are distinguished from damage regardless of the data that clients write.</summary>
 public sealed class LogTailTests
 {
     private const int Sector = 512;
@@ -12,11 +12,11 @@ public sealed class LogTailTests
 
     private static readonly string Log = Golden.File("log.1");
 
-    /// <summary>A value may hold anything, a record with a later number too. That one was never acknowledged.</summary>
+    /// <summary>A value can contain any bytes, including a valid record with a later zxid. That record was never acknowledged.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_torn_write_is_cut_though_its_value_holds_a_record(bool isInMulti)
+    public void Torn_write_is_truncated_even_if_its_value_contains_a_record(bool isInMulti)
     {
         byte[] entry = WithRecordInside(Entries.Data(4, 1_000_000));
         SimulatedDisk disk = Write(3, isInMulti ? InMulti(entry) : entry);
@@ -30,9 +30,9 @@ public sealed class LogTailTests
         Assert.Contains("where a write was interrupted", Assert.Single(outcome.Notes), StringComparison.Ordinal);
     }
 
-    /// <summary>A disk without room takes a part of a write, whatever that is.</summary>
+    /// <summary>A full disk can accept any prefix of a write.</summary>
     [Fact]
-    public void A_write_of_which_only_the_first_bytes_are_there_is_cut()
+    public void Write_with_only_its_first_bytes_on_disk_is_truncated()
     {
         SimulatedDisk disk = Write(3, Entries.Data(4, 100));
         byte[] whole = disk.Get(Log);
@@ -47,7 +47,9 @@ public sealed class LogTailTests
         }
     }
 
-    /// <summary>Zeros stand behind the log, and a length that reaches into them makes the records before them look like a part of the bad one.</summary>
+    /// <summary>
+    /// The log is padded with zeros. A length that reaches the padding makes the following records look like part of the damaged one.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -61,7 +63,7 @@ public sealed class LogTailTests
         {
             for (int value = 0; value <= byte.MaxValue; value++)
             {
-                // With a second change no checksum tells any more which length was the right one.
+                // With a second changed byte, the checksum can no longer identify the correct length.
                 foreach (byte second in (byte[])[0, 0x10])
                 {
                     byte[] changed = log.ToArray();
@@ -78,9 +80,9 @@ public sealed class LogTailTests
         }
     }
 
-    /// <summary>In a long value some byte nearly always fits the checksum.</summary>
+    /// <summary>In a long value, there is nearly always some single-byte change that would explain the checksum.</summary>
     [Fact]
-    public void A_lost_sector_of_a_long_value_seldom_looks_like_a_change()
+    public void Lost_sector_in_a_long_value_is_rarely_mistaken_for_damage()
     {
         int refused = 0;
         int cases = 0;
@@ -102,7 +104,7 @@ public sealed class LogTailTests
         Assert.True(refused * 50 < cases, $"{refused} of {cases} torn writes were refused");
     }
 
-    /// <summary>Some short records, the one given, and some more.</summary>
+    /// <summary>Writes a log with the given entry between short records.</summary>
     private static SimulatedDisk Write(int before, byte[] entry, int followers = 0)
     {
         SimulatedDisk disk = new();
@@ -118,7 +120,7 @@ public sealed class LogTailTests
         return entry;
     }
 
-    /// <summary>The same change as the only part of a multi.</summary>
+    /// <summary>Wraps a setData entry as the only operation of a multi.</summary>
     private static byte[] InMulti(byte[] entry)
     {
         const int partsAt = LogRecord.MinEntryLength;

@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// The power fails during each operation of a truncation and of an installation, in many ways each. What is left opens, is one of the two
-/// histories and never a mixture, and the change can be made again.
+/// Cuts the power at each disk operation of a truncation and of a snapshot install. The directory must reopen with either the old or the
+/// new history, never a mixture, and the operation must be repeatable.
 /// </summary>
 public sealed class MemberCrashTests
 {
@@ -27,7 +27,7 @@ public sealed class MemberCrashTests
     [InlineData(2, 12)]
     [InlineData(1, 0)]
     [InlineData(5, 30)]
-    public void Every_crash_of_a_truncation_leaves_the_old_history_up_to_somewhere_not_before_the_cut(int kept, int cut)
+    public void Crash_during_truncation_leaves_a_prefix_of_the_history_that_reaches_the_target(int kept, int cut)
     {
         SimulatedDisk whole = Member(kept);
         long old = Last(whole);
@@ -51,14 +51,17 @@ public sealed class MemberCrashTests
         }
     }
 
-    /// <summary>Below, inside, at the end of and beyond what is there. At the end there is no gap, and the old files may stay.</summary>
+    /// <summary>
+    /// The snapshot is before, inside, at the end of or beyond the existing history. At the end it leaves no gap, so the old files may
+    /// stay.
+    /// </summary>
     [Theory]
     [InlineData(4)]
     [InlineData(17)]
     [InlineData(30)]
     [InlineData(33)]
     [InlineData(77)]
-    public void Every_crash_of_an_installation_leaves_the_old_history_or_the_new_one(int installed)
+    public void Crash_during_a_snapshot_install_leaves_the_old_history_or_the_new_one(int installed)
     {
         SimulatedDisk whole = Member(5);
         int first = whole.Operations;
@@ -73,7 +76,7 @@ public sealed class MemberCrashTests
                 string where = $"crash at {crashAt}, round {round}";
                 SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
 
-                // The power fails again while the start makes order.
+                // The power fails again during recovery.
                 if (round % 3 == 1)
                 {
                     after.CrashAt = 1 + (round % 7);
@@ -98,9 +101,9 @@ public sealed class MemberCrashTests
     }
 
     [Fact]
-    public void A_gap_before_the_newest_snapshot_is_fenced_at_the_start_of_a_member()
+    public void Member_start_removes_the_files_before_a_gap_in_the_history()
     {
-        // As Apache leaves it: logs up to 33, a snapshot of 77 from the leader, and the log behind that.
+        // As Apache leaves it: logs up to 33, a snapshot of 77 from the leader, and a log after that.
         SimulatedDisk disk = Member(5);
         using (StorageEngine other = StorageEngine.Open(disk, Options))
         {
@@ -125,11 +128,11 @@ public sealed class MemberCrashTests
     }
 
     /// <summary>
-    /// A process is killed between a write and its sync: the next one finds the entry, and tells others that it has it. The power failing after
-    /// that may not take it away.
+    /// A process is killed between a write and its fsync. The next process finds the entry and reports it to its peers, so a later power
+    /// loss must not remove it.
     /// </summary>
     [Fact]
-    public void What_a_killed_process_had_not_synced_is_durable_after_the_start_that_found_it()
+    public void Unsynced_entries_of_a_killed_process_are_durable_after_the_next_start()
     {
         for (int crashAt = 1; crashAt < 12; crashAt++)
         {
@@ -159,7 +162,9 @@ public sealed class MemberCrashTests
 
     private static byte[] New(long zxid) => Entries.Error(zxid);
 
-    /// <summary>Logs from 1, 9, 17 and 25 on, up to 33, and the newest few of the snapshots 0, 6, 14, 22 and 28.</summary>
+    /// <summary>
+    /// Has logs that start at 1, 9, 17 and 25 and end at 33, and the given number of the snapshots 0, 6, 14, 22 and 28, oldest first.
+    /// </summary>
     private static SimulatedDisk Member(int snapshots)
     {
         SimulatedDisk disk = new();
@@ -255,7 +260,7 @@ public sealed class MemberCrashTests
         return expected;
     }
 
-    /// <summary>Recognised by a session in it.</summary>
+    /// <summary>An empty tree with one session, by which the test recognizes this snapshot.</summary>
     private sealed class EmptySnapshot : IReceivedSnapshot
     {
         public void Apply(ReadOnlySpan<byte> entry)

@@ -2,7 +2,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Files in memory that are shared until somebody changes one: a damaged directory costs one copied file, not all of them.</summary>
+/// <summary>An in-memory, copy-on-write disk, so that each damaged directory copies only the changed file.</summary>
 internal sealed class MutantDisk(IReadOnlyDictionary<string, byte[]> files) : IDisk
 {
     private readonly Dictionary<string, byte[]> _files = new(files, DiskPaths.Comparer);

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>A directory that comes from elsewhere, where nobody has ever purged.</summary>
+/// <summary>Purging of old snapshots and logs, including a directory that has never been purged.</summary>
 public sealed class PurgeTests : IDisposable
 {
     private const int Old = 100;
@@ -15,7 +15,7 @@ public sealed class PurgeTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Of_very_many_files_few_are_open_at_a_time()
+    public void Purge_of_many_files_keeps_few_open_at_a_time()
     {
         LinuxOnly.Require();
         using StorageEngine engine = OpenWithOldSnapshots();
@@ -27,7 +27,7 @@ public sealed class PurgeTests : IDisposable
     }
 
     [Fact]
-    public void Who_waits_for_the_end_waits_for_few_files_and_the_rest_goes_the_next_time()
+    public void Hurried_purge_deletes_one_batch_and_leaves_the_rest_for_the_next_purge()
     {
         using StorageEngine engine = OpenWithOldSnapshots();
         string[] first = [.. engine.Purge(isHurried: static () => true)];
@@ -37,7 +37,7 @@ public sealed class PurgeTests : IDisposable
     }
 
     [Fact]
-    public void A_plan_ends_with_the_history_that_it_was_made_for()
+    public void Truncation_stops_a_running_purge()
     {
         LinuxOnly.Require();
         using StorageEngine engine = OpenWithOldSnapshots();
@@ -50,9 +50,9 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal(AtOnce, gone.Count);
     }
 
-    /// <summary>Nothing may be written any more: then no log begins behind the one that the snapshot has made superfluous.</summary>
+    /// <summary>Writes may be refused, so no new log will start after the one that the snapshot has made obsolete.</summary>
     [Fact]
-    public void Where_the_disk_is_short_no_more_stays_than_a_start_needs_and_that_whenever_the_power_fails()
+    public void PurgeToNewest_keeps_only_what_a_start_needs_and_is_safe_at_any_power_loss()
     {
         SimulatedDisk whole = new();
         int operations;
@@ -81,7 +81,7 @@ public sealed class PurgeTests : IDisposable
     }
 
     [Fact]
-    public void Where_the_disk_is_short_a_damaged_snapshot_is_not_the_one_that_stays()
+    public void PurgeToNewest_keeps_the_newest_intact_snapshot_if_a_later_one_is_damaged()
     {
         SimulatedDisk disk = new();
         using StorageEngine engine = OpenWithThreeSnapshots(disk);
@@ -91,13 +91,13 @@ public sealed class PurgeTests : IDisposable
         disk.Put(newest, bytes);
         Assert.Equal(["snapshot.0", "log.1"], engine.PurgeToNewest().Select(Path.GetFileName));
 
-        // The disk may stay short: nothing is read again for that. The log behind the whole one could go for another snapshot.
+        // A repeated purge must not reread the snapshots. A new snapshot could free the log after the intact one.
         Assert.Empty(engine.PurgeToNewest(isHurried: static () => throw new InvalidOperationException("A snapshot is read again.")));
         Assert.InRange(engine.BytesNeeded() - engine.SnapshotBytes(), 10 * Entries.Session(11).Length, engine.LogBytes());
     }
 
     [Fact]
-    public void Where_everything_is_to_stay_it_does_though_the_disk_is_short()
+    public void PurgeToNewest_deletes_nothing_if_purging_is_disabled()
     {
         using StorageEngine engine = OpenWithThreeSnapshots(new SimulatedDisk(), keep: 0);
         Assert.Empty(engine.PurgeToNewest());
@@ -105,7 +105,7 @@ public sealed class PurgeTests : IDisposable
 
     private static StorageOptions Simulated(int keep = 3) => new() { DataDirectory = "/data", PreAllocSizeKiB = 64, SnapRetainCount = keep };
 
-    /// <summary>Of 0, 10 and 20, with a log before each of the last two, and none that is being written.</summary>
+    /// <summary>Has snapshots at 0, 10 and 20, a log before each of the last two, and no open log.</summary>
     private static StorageEngine OpenWithThreeSnapshots(SimulatedDisk disk, int keep = 3)
     {
         StorageEngine engine = StorageEngine.Open(disk, Simulated(keep));
@@ -126,7 +126,7 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal((new Zxid(20), new Zxid(zxid)), (engine.Recovery.Snapshot!.Value.Last, engine.Last));
     }
 
-    /// <summary>Old ones are of a length that is given back in pieces, with pauses in which a test can look.</summary>
+    /// <summary>The old snapshots are large enough to be released in pieces, so a test can observe the pauses.</summary>
     private StorageEngine OpenWithOldSnapshots()
     {
         StorageEngine engine = StorageEngine.Open(PhysicalDisk.Instance, new StorageOptions { DataDirectory = _directory.Path, PreAllocSizeKiB = 64 });

@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Logs as a follower of Apache's leaves them that was sent the same history twice (ZOOKEEPER-4712).</summary>
+/// <summary>Logs of an Apache follower that was sent the same history twice (ZOOKEEPER-4712).</summary>
 public sealed class RepeatedRecordTests : IDisposable
 {
     private static readonly Zxid[] History = [.. Range(1, 1, 5), .. Range(2, 1, 6)];
@@ -47,7 +47,7 @@ public sealed class RepeatedRecordTests : IDisposable
     [Theory]
     [InlineData(6)]
     [InlineData(9)]
-    public void The_log_can_be_cut_among_them_and_behind_them(int kept)
+    public void Log_can_be_truncated_within_and_after_the_duplicates(int kept)
     {
         Write([.. History[..8], .. History[3..]]);
         using StorageEngine engine = Open();
@@ -56,7 +56,7 @@ public sealed class RepeatedRecordTests : IDisposable
     }
 
     [Fact]
-    public void Where_they_stand_in_two_files_nothing_is_cut()
+    public void Truncation_is_refused_if_the_duplicates_span_two_files()
     {
         Write(History[..8]);
         Write(History[3..]);
@@ -68,7 +68,7 @@ public sealed class RepeatedRecordTests : IDisposable
     [Theory]
     [InlineData(1, 6, "is out of order after")]
     [InlineData(2, 8, "missing")]
-    public void What_was_never_there_is_still_refused_and_so_is_a_gap(int epoch, uint counter, string reason)
+    public void Out_of_order_record_that_is_no_duplicate_is_refused_and_so_is_a_gap(int epoch, uint counter, string reason)
     {
         Write([.. History, History[6], Zxid.Create(epoch, counter)]);
 
@@ -87,7 +87,7 @@ public sealed class RepeatedRecordTests : IDisposable
 
     private StorageEngine Open() => StorageEngine.Open(PhysicalDisk.Instance, Options);
 
-    /// <summary>By hand: our own log takes nothing twice.</summary>
+    /// <summary>Writes the file directly, because the engine refuses duplicate zxids.</summary>
     private void Write(Zxid[] zxids)
     {
         byte[] file = new byte[4096];

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Storage;
 /// <summary>Edits a snapshot and recomputes its checksums, as if the server that wrote it had a defect.</summary>
 internal static class SealedSnapshot
 {
-    /// <summary>The two seals and the digest between them.</summary>
+    /// <summary>The two checksums and the digest between them.</summary>
     public const int TrailerLength = (2 * SnapshotFileReader.SealLength) + 20;
 
     /// <summary>Replaces the only occurrence of a text with another one of the same length.</summary>

@@ -27,7 +27,7 @@ public sealed class StorageEngineTests : IDisposable
     }
 
     [Fact]
-    public void What_was_flushed_is_replayed_behind_the_newest_snapshot()
+    public void Flushed_entries_after_the_newest_snapshot_are_replayed()
     {
         using (StorageEngine engine = Open())
         {
@@ -78,7 +78,7 @@ public sealed class StorageEngineTests : IDisposable
     }
 
     [Fact]
-    public void The_second_server_on_a_directory_is_told_who_holds_it()
+    public void Second_engine_on_a_directory_fails_with_the_pid_of_the_first()
     {
         using StorageEngine engine = Open();
         DataDirectoryLockedException error = Assert.Throws<DataDirectoryLockedException>(() => Open());
@@ -88,9 +88,11 @@ public sealed class StorageEngineTests : IDisposable
         Open().Dispose();
     }
 
-    /// <summary>It would be passed over as older than the snapshot, its transactions be lost, and the next log be written over it.</summary>
+    /// <summary>
+    /// Otherwise the log would be skipped as older than the snapshot, its transactions would be lost, and the next log would overwrite it.
+    /// </summary>
     [Fact]
-    public void A_log_under_the_name_of_another_is_refused()
+    public void Log_whose_name_does_not_match_its_first_zxid_is_refused()
     {
         using (StorageEngine engine = Open())
         {
@@ -114,7 +116,7 @@ public sealed class StorageEngineTests : IDisposable
     }
 
     [Fact]
-    public void An_orderly_end_leaves_no_padding()
+    public void Graceful_close_removes_the_padding_from_the_log()
     {
         StorageEngine engine = Open();
         Entries.WriteSnapshot(engine, 0);

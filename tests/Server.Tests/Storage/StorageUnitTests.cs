@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Storage;
 public sealed class StorageUnitTests
 {
     [Fact]
-    public void The_checksum_is_that_of_RFC_1950()
+    public void Adler32_matches_RFC_1950()
     {
         Assert.Equal(1u, Adler32.Compute([]));
         Assert.Equal(0x11E60398u, Adler32.Compute("Wikipedia"u8));
@@ -36,7 +36,7 @@ public sealed class StorageUnitTests
     [InlineData("log.1g", -1)]
     [InlineData("tmp-log.5", -1)]
     [InlineData("snapshot.5", -1)]
-    public void Only_exact_names_are_logs(string name, long expected) =>
+    public void Only_exact_file_names_are_parsed_as_logs(string name, long expected) =>
         Assert.Equal(expected, DataFileName.TryParseLog(name, out Zxid first) ? first.Value : -1);
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class StorageUnitTests
     [InlineData("snapshot.12.tmp", null)]
     [InlineData("snapshot.12.gz.bak", null)]
     [InlineData("tmp-snapshot.12", null)]
-    public void Leftovers_are_no_snapshots(string name, string? expected) =>
+    public void Temporary_and_backup_files_are_not_parsed_as_snapshots(string name, string? expected) =>
         Assert.Equal(expected, DataFileName.TryParseSnapshot(name, out _, out string suffix) ? suffix : null);
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class StorageUnitTests
     }
 
     [Fact]
-    public void A_torn_end_of_an_earlier_log_is_accepted_when_the_next_one_continues_there()
+    public void Torn_tail_of_an_earlier_log_is_accepted_if_the_next_log_continues_without_a_gap()
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Delete(Golden.File("snapshot.25"));
@@ -126,7 +126,7 @@ public sealed class StorageUnitTests
     }
 
     [Fact]
-    public void A_snapshot_is_due_between_half_of_the_count_and_all_of_it()
+    public void Snapshot_is_due_at_a_random_point_between_half_of_snapCount_and_snapCount()
     {
         SimulatedDisk disk = new();
         StorageOptions options = new() { DataDirectory = "/data", SnapCount = 40, PreAllocSizeKiB = 64, Random = new Random(4) };
@@ -151,11 +151,13 @@ public sealed class StorageUnitTests
         Assert.True(distances.Count > 5);
     }
 
-    /// <summary>Otherwise a server that is restarted often writes no snapshot ever, keeps all logs, and reads them all at each start.</summary>
+    /// <summary>
+    /// Otherwise a frequently restarted server would never write a snapshot, and would replay all of its logs at each start.
+    /// </summary>
     [Theory]
     [InlineData(20, 0)]
     [InlineData(1000, 2)]
-    public void What_earlier_lives_have_logged_counts_until_a_snapshot_is_due(int count, long kibibytes)
+    public void Entries_logged_before_a_restart_count_toward_the_next_snapshot(int count, long kibibytes)
     {
         SimulatedDisk disk = new();
         StorageOptions options = new()

@@ -4,15 +4,15 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// A sync fails, the process ends, and another one starts on the same machine. It sees everything that was written, though not all of it is on
-/// the disk. What it then counts as its own has to survive the loss of power.
+/// An fsync fails, the process exits, and a new process starts on the same machine. It can read data that is not on disk yet, and
+/// everything that it recovers must survive a power loss.
 /// </summary>
 public sealed class UncertainTailTests
 {
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 64, Random = new Random(1) };
 
     [Fact]
-    public void What_a_start_finds_after_a_failed_sync_survives_the_loss_of_power()
+    public void Entries_recovered_after_a_failed_fsync_survive_a_power_loss()
     {
         SimulatedDisk whole = new();
         Assert.Equal(46, Write(whole));
@@ -39,7 +39,7 @@ public sealed class UncertainTailTests
     }
 
     [Fact]
-    public void Of_a_long_log_only_what_may_be_missing_is_written_again()
+    public void Only_the_possibly_unsynced_tail_of_a_long_log_is_rewritten()
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
@@ -56,14 +56,14 @@ public sealed class UncertainTailTests
     }
 
     /// <summary>
-    /// Apache's servers change the log file before they sync the last one, and most of their snapshots never. One that is killed then leaves
-    /// files that whoever comes next can read, and no disk has.
+    /// An Apache server rolls its log before it fsyncs the previous one, and does not fsync most snapshots. If it is killed, it leaves
+    /// files that are readable but not durable.
     /// </summary>
     [Theory]
     [InlineData("log.1")]
     [InlineData("log.6")]
     [InlineData("snapshot.0")]
-    public void Whatever_a_start_relies_on_survives_the_loss_of_power(string name)
+    public void Every_file_that_recovery_relies_on_survives_a_power_loss(string name)
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
@@ -89,7 +89,7 @@ public sealed class UncertainTailTests
     }
 
     [Fact]
-    public void Older_logs_may_be_read_only_and_are_synced_all_the_same()
+    public void Read_only_older_logs_are_still_fsynced()
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
@@ -104,7 +104,7 @@ public sealed class UncertainTailTests
             engine.Close();
         }
 
-        // What is in the first is readable and on no disk yet.
+        // The end of the first log is readable but not durable.
         const string oldest = "/data/version-2/log.1";
         byte[] whole = disk.Get(oldest);
         disk.Put(oldest, whole[..1000]);
@@ -121,7 +121,7 @@ public sealed class UncertainTailTests
 
         Assert.Equal(whole, disk.DurableContent(oldest));
 
-        // Whichever sync fails, nobody starts on what may be lost.
+        // If any fsync fails, the start must fail rather than serve data that could be lost.
         for (int count = disk.Syncs - before; count > 0; count--)
         {
             SimulatedDisk failing = disk.Copy();
