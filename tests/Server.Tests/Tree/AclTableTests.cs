@@ -11,7 +11,7 @@ public sealed class AclTableTests
     private readonly AclTable _table = new();
 
     [Fact]
-    public void The_open_list_stands_in_no_table()
+    public void Open_ACL_is_not_stored_in_the_table()
     {
         Assert.Equal(AclTable.OpenId, _table.Acquire([new(Permissions.All, "world", "anyone")]));
         Assert.Same(AclTable.OpenList, _table.Get(AclTable.OpenId));
@@ -19,7 +19,7 @@ public sealed class AclTableTests
     }
 
     [Fact]
-    public void Equal_lists_share_an_id_until_the_last_user_is_gone()
+    public void Equal_ACLs_share_an_id_until_the_last_reference_is_released()
     {
         Assert.Equal(1, _table.Acquire(ReadOnly));
         Assert.Equal(2, _table.Acquire(Bob));
@@ -32,10 +32,11 @@ public sealed class AclTableTests
     }
 
     [Fact]
-    public void The_order_of_entries_makes_another_list() => Assert.NotEqual(_table.Acquire(Bob), _table.Acquire([Bob[1], Bob[0]]));
+    public void ACLs_with_a_different_entry_order_get_different_ids() =>
+        Assert.NotEqual(_table.Acquire(Bob), _table.Acquire([Bob[1], Bob[0]]));
 
     [Fact]
-    public void Ids_count_on_above_those_of_a_snapshot()
+    public void New_ids_continue_above_those_of_a_snapshot()
     {
         _table.Restore(7, Bob);
         _table.AcquireId(7);
@@ -45,7 +46,7 @@ public sealed class AclTableTests
     }
 
     [Fact]
-    public void An_id_without_a_list_grants_nobody_anything()
+    public void Id_without_an_ACL_grants_no_permissions()
     {
         _table.AcquireId(5);
         Assert.All(_table.Get(5), entry => Assert.Equal(Permissions.None, entry.Permissions));
@@ -54,7 +55,7 @@ public sealed class AclTableTests
     }
 
     [Fact]
-    public void Unused_lists_of_a_snapshot_are_forgotten()
+    public void Unused_ACLs_of_a_snapshot_are_removed()
     {
         _table.Restore(1, ReadOnly);
         _table.Restore(2, Bob);

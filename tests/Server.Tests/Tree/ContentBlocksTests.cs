@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Tree;
 
 public sealed class ContentBlocksTests
 {
-    // What is held beside twice the live bytes: the open block, and one that is not yet full.
+    // The memory allowed beyond twice the live bytes, for blocks that are not full yet.
     private const int Slack = 3 * (64 << 10);
 
     private readonly Slab<ZnodeRecord> _znodes = new();
@@ -20,14 +20,14 @@ public sealed class ContentBlocksTests
     [InlineData(2, 5_000)]
     [InlineData(3, 30_000)]
     [InlineData(4, 100_000)]
-    public void Names_and_data_are_what_was_put_there_last(int seed, int largest)
+    public void Names_and_data_match_a_model_under_random_changes(int seed, int largest)
     {
         var random = new Random(seed);
         var slots = new List<int>();
         int rounds = largest > 10_000 ? 4_000 : 40_000;
         for (int round = 0; round < rounds; round++)
         {
-            // Growing, changing, shrinking.
+            // The rounds first mostly add, then replace, then remove.
             int add = (round * 3 / rounds) switch { 0 => 70, 1 => 20, _ => 5 };
             int kind = random.Next(100);
             if (kind < add || slots.Count < 2)
@@ -49,7 +49,7 @@ public sealed class ContentBlocksTests
     }
 
     [Fact]
-    public void Data_that_somebody_holds_on_to_does_not_change()
+    public void Referenced_data_is_unchanged_by_later_replacements()
     {
         int kept = Add("kept", [1, 2, 3]);
         ZnodeData before = _blocks.DataOf(_znodes[kept].Content);
@@ -59,7 +59,7 @@ public sealed class ContentBlocksTests
     }
 
     [Fact]
-    public void No_data_and_empty_data_are_different_things()
+    public void Null_data_and_empty_data_are_distinct()
     {
         int slot = Add("ä", null);
         Assert.True(_blocks.DataOf(_znodes[slot].Content).IsNull);
@@ -71,7 +71,7 @@ public sealed class ContentBlocksTests
     }
 
     [Fact]
-    public void One_small_znode_among_many_that_went_holds_on_to_no_memory()
+    public void Few_remaining_znodes_do_not_pin_the_memory_of_deleted_ones()
     {
         var slots = new List<int>();
         for (int i = 0; i < 100_000; i++)

@@ -74,7 +74,7 @@ public sealed class DataTreeTests
     [InlineData(0x100000000000001L, true, false)]
     [InlineData(long.MinValue, false, false)]
     [InlineData(unchecked((long)0xFF00000000000064UL), false, true)]
-    public void The_owner_field_tells_the_kind_of_znode(long owner, bool session, bool timeToLive)
+    public void Owner_field_determines_the_kind_of_znode(long owner, bool session, bool timeToLive)
     {
         Assert.Equal(session, ZnodeOwner.IsSession(owner));
         Assert.Equal(timeToLive, ZnodeOwner.IsTimeToLive(owner));
@@ -88,7 +88,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void A_replayed_create_of_a_znode_that_exists_replaces_its_access_list_only()
+    public void Replayed_create_of_an_existing_znode_replaces_only_its_ACL()
     {
         Make("/a", 1, data: [7]);
         Acl[] list = [new(Permissions.Read, "ip", "10.0.0.1")];
@@ -99,7 +99,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void Replayed_transactions_never_lower_the_numbers_of_a_parent()
+    public void Replayed_transactions_never_lower_the_cversion_or_pzxid_of_a_parent()
     {
         Make("/p", 1);
         Make("/p/a", 8, parentCversion: 5);
@@ -112,7 +112,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void Deleting_over_a_fuzzy_snapshot_takes_what_lies_below_however_deep()
+    public void Delete_replayed_over_a_fuzzy_snapshot_removes_the_whole_subtree_at_any_depth()
     {
         DataTree fresh = new();
         var path = new System.Text.StringBuilder();
@@ -125,7 +125,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void A_parent_cversion_of_minus_one_means_one_more()
+    public void Parent_cversion_of_minus_one_increments_the_cversion()
     {
         Make("/p", 1);
         Make("/p/a", 2, parentCversion: -1);
@@ -148,7 +148,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void Neither_a_missing_parent_nor_a_missing_znode_is_an_accident()
+    public void Operations_on_a_missing_parent_or_znode_fail_without_throwing()
     {
         Assert.Equal(ErrorCode.NoNode, _tree.Create("/x/y", null, AclTable.OpenList, 0, 1, new Zxid(1), 1, out _));
         Assert.Null(_tree.SetData("/x", null, 1, new Zxid(1), 1));

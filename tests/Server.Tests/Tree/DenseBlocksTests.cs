@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>A tree that is large for its heap holds little more than its live bytes.</summary>
+/// <summary>A tree that is large relative to the heap uses little more memory than its live bytes.</summary>
 public sealed class DenseBlocksTests
 {
     private const int Count = 300;

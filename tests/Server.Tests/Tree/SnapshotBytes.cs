@@ -4,7 +4,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>Snapshots in memory, without the header and seals that storage adds.</summary>
+/// <summary>In-memory snapshots, without the header and checksums that storage adds.</summary>
 internal static class SnapshotBytes
 {
     public static byte[] Of(TreeSnapshot snapshot, int slice = int.MaxValue / 2)
@@ -25,7 +25,7 @@ internal static class SnapshotBytes
         return state;
     }
 
-    /// <summary>Everything a tree holds, as text in order of paths.</summary>
+    /// <summary>Describes every znode of a tree as one line, sorted by path.</summary>
     public static List<string> Describe(DataTree tree)
     {
         var lines = new List<string>();

@@ -11,11 +11,11 @@ public sealed class TreeDigestTests
     [InlineData("a", 0xE8B7BE43u)]
     [InlineData("123456789", 0xCBF43926u)]
     [InlineData("The quick brown fox jumps over the lazy dog", 0x414FA339u)]
-    public void Crc32_is_that_of_zlib(string text, uint expected) =>
+    public void Crc32_matches_zlib(string text, uint expected) =>
         Assert.Equal(expected, Crc32.Append(0, Encoding.ASCII.GetBytes(text)));
 
     [Fact]
-    public void Crc32_may_be_continued_at_any_place()
+    public void Crc32_can_be_continued_at_any_offset()
     {
         byte[] bytes = Encoding.ASCII.GetBytes("The quick brown fox jumps over the lazy dog");
         for (int cut = 0; cut <= bytes.Length; cut++)
@@ -23,7 +23,7 @@ public sealed class TreeDigestTests
     }
 
     [Fact]
-    public void Crc32_is_the_same_by_the_processors_instructions_and_by_tables()
+    public void Hardware_and_table_based_Crc32_agree()
     {
         var bytes = new byte[2000];
         new Random(7).NextBytes(bytes);
@@ -44,7 +44,7 @@ public sealed class TreeDigestTests
     [InlineData(20, 1968)]
     [InlineData(20, 1969)]
     [InlineData(600, 5000)]
-    public void A_znodes_share_is_the_sum_of_path_data_and_stat(int pathLength, int dataLength)
+    public void Znode_digest_is_the_Crc32_of_its_path_data_and_stat(int pathLength, int dataLength)
     {
         byte[] path = Encoding.ASCII.GetBytes("/" + new string('p', pathLength - 1));
         var data = new byte[dataLength];
@@ -69,10 +69,10 @@ public sealed class TreeDigestTests
     }
 
     [Fact]
-    public void A_fresh_tree_has_the_digest_of_Apaches() => Assert.Equal(1371985504ul, new DataTree().Digest);
+    public void Digest_of_a_new_tree_matches_Apache() => Assert.Equal(1371985504ul, new DataTree().Digest);
 
     [Fact]
-    public void A_create_gives_the_digest_of_Apaches()
+    public void Digest_after_a_create_matches_Apache()
     {
         var tree = new DataTree();
         ErrorCode error = tree.Create("/a", "hello"u8.ToArray(), AclTable.OpenList, 0, 1, new Zxid(2), 1795160086030, out _);
@@ -81,7 +81,7 @@ public sealed class TreeDigestTests
     }
 
     [Fact]
-    public void What_lies_below_zookeeper_does_not_count_and_a_long_path_does()
+    public void Digest_excludes_znodes_under_zookeeper_and_includes_long_paths()
     {
         var tree = new DataTree();
         ulong before = tree.Digest;
@@ -92,7 +92,7 @@ public sealed class TreeDigestTests
     }
 
     [Fact]
-    public void Undoing_a_create_leaves_only_the_parents_new_numbers_in_the_digest()
+    public void Create_and_delete_leave_only_the_parents_changed_stat_in_the_digest()
     {
         var left = new DataTree();
         left.Create("/a", [1], AclTable.OpenList, 0, 1, new Zxid(1), 1, out _);

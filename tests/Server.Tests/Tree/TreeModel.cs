@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>A tree as simple as can be: everything of a znode under its full path, nothing saved, nothing indexed.</summary>
+/// <summary>A naive reference tree: a dictionary of znodes by full path, without indexes or optimizations.</summary>
 internal sealed class TreeModel
 {
     private readonly Dictionary<string, Entry> _znodes = new(StringComparer.Ordinal);
@@ -70,7 +70,7 @@ internal sealed class TreeModel
         _znodes[path].Stat.Aversion = version;
     }
 
-    /// <summary>Everything it holds, as <see cref="SnapshotBytes.Describe"/> tells it of a tree.</summary>
+    /// <summary>Describes the tree in the format of <see cref="SnapshotBytes.Describe"/>.</summary>
     public List<string> Describe()
     {
         var lines = new List<string>();

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>Random histories, with snapshots in their middle, against <see cref="TreeModel"/>.</summary>
+/// <summary>Compares the tree and its snapshots with <see cref="TreeModel"/> over random histories.</summary>
 public sealed class TreeModelTests
 {
     private const long Session = 0x100000000000001;
@@ -29,7 +29,7 @@ public sealed class TreeModelTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void The_tree_is_what_the_model_is(int seed)
+    public void Tree_matches_the_model_under_random_changes(int seed)
     {
         var random = new Random(seed);
         for (int step = 1; step <= 500; step++)
@@ -47,7 +47,7 @@ public sealed class TreeModelTests
     [InlineData(24)]
     [InlineData(25)]
     [InlineData(26)]
-    public void A_snapshot_holds_the_model_of_the_moment_it_began(int seed)
+    public void Snapshot_matches_the_model_at_the_moment_it_began(int seed)
     {
         var random = new Random(seed);
         for (int round = ProofScale.Of(3, 8, 8); round > 0; round--)
@@ -74,7 +74,7 @@ public sealed class TreeModelTests
     }
 
     [Fact]
-    public void An_abandoned_snapshot_leaves_nothing_behind()
+    public void Abandoned_snapshot_does_not_affect_the_next_one()
     {
         var random = new Random(31);
         for (int round = 0; round < 8; round++)

@@ -12,13 +12,13 @@ public sealed class TreeSnapshotTests
     [Fact]
     public void An_empty_servers_snapshot_is_as_long_as_Apaches()
     {
-        // 457 bytes, less 16 of header, 13 and 13 of seals, 20 of digest.
+        // Apache's file has 457 bytes, including a 16-byte header, two 13-byte checksums and a 20-byte digest.
         var tree = new DataTree();
         Assert.Equal(457 - 16 - 13 - 20 - 13, SnapshotBytes.Of(tree.BeginSnapshot(Zxid.Zero, [])).Length);
     }
 
     [Fact]
-    public void A_snapshot_loads_as_what_it_was_taken_of()
+    public void Loaded_snapshot_equals_the_original_state()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
@@ -81,7 +81,7 @@ public sealed class TreeSnapshotTests
     }
 
     [Fact]
-    public void A_deleted_family_is_written_parents_first()
+    public void Subtree_deleted_during_a_snapshot_is_written_parents_first()
     {
         var tree = new DataTree();
         tree.Create("/a", [1], AclTable.OpenList, 0, 1, new Zxid(1), 1, out _);
@@ -172,7 +172,7 @@ public sealed class TreeSnapshotTests
         return true;
     }
 
-    /// <summary>Some change that is possible: 26 paths in a tree of three levels.</summary>
+    /// <summary>Applies a valid change to one of 26 paths in a three-level tree.</summary>
     private static void Change(DataTree tree, byte kind, byte target, long zxid)
     {
         string path = target switch
