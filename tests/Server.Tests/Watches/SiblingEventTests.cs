@@ -23,7 +23,7 @@ public sealed class SiblingEventTests
     }
 
     [Fact]
-    public void Waiter_that_asked_gets_what_a_listing_would_return()
+    public void Waiter_that_opted_in_receives_the_parents_children_with_the_delete_event()
     {
         Assert.Equal(ErrorCode.NoNode, _waiter.Exists(OptInPath).Error);
 
@@ -50,7 +50,7 @@ public sealed class SiblingEventTests
     [InlineData("waiter's znode is gone")]
     [InlineData("parent is not readable")]
     [InlineData("long name")]
-    public void Listing_is_left_out(string reason)
+    public void Listing_is_omitted_from_the_event(string reason)
     {
         _waiter.Exists(OptInPath);
 

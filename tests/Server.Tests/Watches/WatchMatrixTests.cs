@@ -17,7 +17,8 @@ public sealed class WatchMatrixTests
         _other.Made("/w");
     }
 
-    // mode, change, events: C created, D deleted, M data changed, K children changed, with the path.
+    // Columns: watch modes, changes, expected events. An event is its path after C (created), D (deleted), M (data changed) or K (children
+    // changed).
     public static TheoryData<string, string, string> Matrix => new()
     {
         { "exists", "create", "C/w/p" },
@@ -47,7 +48,7 @@ public sealed class WatchMatrixTests
 
     [Theory]
     [MemberData(nameof(Matrix))]
-    public void Each_mode_hears_of_each_change_what_Apache_tells(string modes, string changes, string expected)
+    public void Each_watch_mode_receives_the_same_events_as_in_Apache(string modes, string changes, string expected)
     {
         if (!modes.StartsWith("exists", StringComparison.Ordinal))
             _other.Made(P);
@@ -75,7 +76,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void An_event_bears_the_zxid_of_its_transaction()
+    public void Event_carries_the_zxid_of_its_transaction()
     {
         _other.Made(P);
         Register("data");
@@ -84,7 +85,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void The_event_of_ones_own_write_comes_before_its_reply()
+    public void Event_for_a_clients_own_write_precedes_the_reply()
     {
         _client.Made("/mine");
         _client.GetData("/mine", watch: true);
@@ -116,7 +117,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void Watches_go_with_their_connection()
+    public void Watches_are_removed_when_their_connection_closes()
     {
         _other.Made(P);
         Register("data");
@@ -130,7 +131,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void Who_may_not_read_a_znode_hears_nothing_and_the_one_shot_watch_is_used_up()
+    public void Watcher_without_read_permission_gets_no_event_and_loses_its_one_shot_watch()
     {
         _other.Made(P);
         Register("data");
@@ -145,7 +146,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void Changed_children_are_told_by_the_parents_list_and_a_deletion_by_the_list_the_znode_had()
+    public void Children_event_is_checked_against_the_parents_ACL_and_a_delete_event_against_the_deleted_znodes()
     {
         _other.Made(P);
         _other.Create(P + "/secret", acl: [new(Permissions.None, "world", "anyone")]).Read<CreateResponse>();
@@ -156,7 +157,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void Every_watcher_of_a_path_hears_once()
+    public void Every_watcher_of_a_path_is_notified_once()
     {
         _other.Made(P);
         TestClient[] crowd = [.. Enumerable.Range(0, 50).Select(_ => _driver.Connect())];

@@ -17,10 +17,11 @@ public sealed class WatchOperationTests
     [Theory]
     [InlineData(2)]
     [InlineData(-1)]
-    public void An_unknown_mode_is_refused(int mode) => Assert.Equal(ErrorCode.MarshallingError, _client.AddWatch("/", (AddWatchMode)mode).Error);
+    public void Unknown_watch_mode_is_refused(int mode) =>
+        Assert.Equal(ErrorCode.MarshallingError, _client.AddWatch("/", (AddWatchMode)mode).Error);
 
     [Fact]
-    public void A_persistent_watch_does_not_ask_for_existence()
+    public void Persistent_watch_can_be_set_on_a_missing_znode()
     {
         Assert.Equal(ErrorCode.Ok, _client.AddWatch("/absent", AddWatchMode.Persistent).Read<ErrorResponse>().Error);
         _other.Made("/absent");
@@ -62,7 +63,7 @@ public sealed class WatchOperationTests
     [Theory]
     [InlineData(0)]
     [InlineData(6)]
-    public void An_unknown_type_is_refused(int type)
+    public void Unknown_watcher_type_is_refused(int type)
     {
         Assert.Equal(ErrorCode.MarshallingError, _client.Error(OpCode.CheckWatches, new CheckWatchesRequest("/", (WatcherType)type)));
         Assert.Equal(ErrorCode.MarshallingError, _client.Error(OpCode.RemoveWatches, new RemoveWatchesRequest("/", (WatcherType)type)));
@@ -84,7 +85,7 @@ public sealed class WatchOperationTests
         Assert.Empty(_client.Events());
     }
 
-    // list, what happened while away, event told at once, event told at the next change.
+    // Columns: watch list, change while disconnected, event sent immediately, events sent for the next changes.
     public static TheoryData<string, string, string, string> Reconnects => new()
     {
         { "data", "nothing", "", "M" },
@@ -106,7 +107,7 @@ public sealed class WatchOperationTests
 
     [Theory]
     [MemberData(nameof(Reconnects))]
-    public void Watches_are_taken_up_again_after_a_reconnect(string list, string meanwhile, string atOnce, string later)
+    public void Watches_are_restored_after_a_reconnect(string list, string meanwhile, string atOnce, string later)
     {
         _other.Made("/p");
         long seen = _driver.Replica.LastProcessed.Value;
@@ -160,7 +161,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void The_first_form_knows_three_lists_and_echoes_the_xid_of_the_C_client()
+    public void SetWatches_restores_one_shot_watches_and_echoes_the_xid_of_the_C_client()
     {
         _client.Send(OpCode.SetWatches, new SetWatches(long.MaxValue, ["/"], ["/absent"], ["/"]), WellKnownXid.SetWatches);
         Assert.Equal(WellKnownXid.SetWatches, _client.Next().Header.Xid);
@@ -169,7 +170,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void A_missing_list_is_refused_and_what_stands_before_it_counts()
+    public void SetWatches_with_a_null_list_fails_after_processing_the_earlier_lists()
     {
         int xid = _client.Send(OpCode.SetWatches, new SetWatches(0, ["/absent"], null, ["/"]));
         Assert.Equal((WatchEventType.NodeDeleted, "/absent"), _client.NextEvent());
@@ -178,7 +179,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void The_figures_of_the_data_table_stand_apart()
+    public void Data_watches_are_counted_separately_from_the_total()
     {
         Hold("data");
         Hold("children");
@@ -217,7 +218,7 @@ public sealed class WatchOperationTests
     [Theory]
     [InlineData(AddWatchMode.Persistent)]
     [InlineData(AddWatchMode.PersistentRecursive)]
-    public void Who_may_not_read_a_znode_may_not_watch_it(AddWatchMode mode)
+    public void AddWatch_requires_read_permission(AddWatchMode mode)
     {
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);
         Assert.Equal(ErrorCode.NoAuth, _client.AddWatch("/hidden", mode).Error);
@@ -229,7 +230,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void Watches_set_again_tell_nothing_of_what_may_not_be_read()
+    public void Restored_watches_send_no_events_for_unreadable_znodes()
     {
         Acl[] hidden = [new(Permissions.Write | Permissions.Create, "world", "anyone")];
         _client.Create("/d", acl: hidden);

@@ -4,7 +4,7 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Tests.Watches;
 
-/// <summary>Random watches, changes and disconnections, against tables that are as simple as can be.</summary>
+/// <summary>Compares the watch table with a naive model under random watches, changes and disconnects.</summary>
 public sealed class WatchTableModelTests
 {
     private static readonly string[] Paths = ["/", "/a", "/a/b", "/a/b/c", "/a/c", "/b", "/ä", "/ä/b"];
@@ -19,7 +19,7 @@ public sealed class WatchTableModelTests
     [InlineData(12)]
     [InlineData(13)]
     [InlineData(14)]
-    public void Everybody_hears_what_the_model_says(int seed)
+    public void Every_watcher_receives_the_events_that_the_model_predicts(int seed)
     {
         var random = new Random(seed);
         for (int step = 0; step < 4_000; step++)
@@ -51,7 +51,7 @@ public sealed class WatchTableModelTests
     }
 
     [Fact]
-    public void Watchers_of_one_path_hear_in_the_order_they_came()
+    public void Watchers_of_one_path_are_notified_in_registration_order()
     {
         var heard = new List<Listener>();
         foreach (Listener listener in _listeners)
@@ -68,7 +68,7 @@ public sealed class WatchTableModelTests
     }
 
     [Fact]
-    public void Many_watchers_of_one_path_and_many_paths_of_one_watcher_cost_no_more_each()
+    public void Cost_per_watch_stays_constant_with_many_watchers_or_many_paths()
     {
         // Quadratic work would need minutes.
         Listener[] crowd = [.. Enumerable.Range(0, 200_000).Select(static _ => new Listener())];
