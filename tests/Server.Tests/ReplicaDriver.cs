@@ -6,7 +6,9 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests;
 
-/// <summary>Drives a replica in memory: manual time, and a disk that confirms at once unless a test holds it back.</summary>
+/// <summary>
+/// Drives a replica in memory with a manual clock. Log writes are durable immediately unless <see cref="AutoPersist"/> is off.
+/// </summary>
 internal sealed class ReplicaDriver : IClientHost
 {
     private long _lastLink;
@@ -30,7 +32,7 @@ internal sealed class ReplicaDriver : IClientHost
     /// <summary>Wall clock, milliseconds.</summary>
     public long Wall => Now + 1_700_000_000_000;
 
-    /// <summary>Whether every turn ends with its log on disk.</summary>
+    /// <summary>Whether the log is persisted at the end of every iteration.</summary>
     public bool AutoPersist { get; set; } = true;
 
     /// <summary>Every log entry so far.</summary>
@@ -44,7 +46,7 @@ internal sealed class ReplicaDriver : IClientHost
 
     public IEnumerable<Transaction> Transactions => Log.Select(static entry => TransactionCodec.Read(entry));
 
-    /// <summary>One turn, carried out as Hosting would.</summary>
+    /// <summary>Runs one loop iteration and carries out its output, as the real host does.</summary>
     public void Turn(Action inputs)
     {
         Replica.BeginTurn(new ReplicaTime(Now, Wall));
@@ -54,7 +56,7 @@ internal sealed class ReplicaDriver : IClientHost
             Persist();
     }
 
-    /// <summary>The disk confirms everything logged so far, or up to a zxid.</summary>
+    /// <summary>Reports the log as durable, entirely or up to a zxid.</summary>
     public void Persist(Zxid? upTo = null)
     {
         Replica.BeginTurn(new ReplicaTime(Now, Wall));
@@ -89,12 +91,12 @@ internal sealed class ReplicaDriver : IClientHost
 
     void IClientHost.Drop(ClientLink link) => Turn(() => Replica.Disconnected(link));
 
-    /// <summary>Nothing happens by itself here.</summary>
+    /// <summary>Returns immediately, because this driver has no background activity.</summary>
     void IClientHost.WaitFor(Func<bool> condition)
     {
     }
 
-    /// <summary>What a server would recover from this one's log.</summary>
+    /// <summary>Replays this replica's log into a new state, as a restart would.</summary>
     public RecoveredState Recover()
     {
         var state = new RecoveredState();

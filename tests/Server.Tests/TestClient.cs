@@ -32,20 +32,20 @@ internal sealed record Reply(ReplyHeader Header, byte[] Body)
     }
 }
 
-/// <summary>Where a link ends.</summary>
+/// <summary>The server side of a <see cref="TestClient"/> link.</summary>
 internal interface IClientHost
 {
-    /// <summary>A frame has arrived.</summary>
+    /// <summary>Delivers a frame to the server.</summary>
     void Hand(ClientLink link, byte[] frame);
 
-    /// <summary>The connection is gone.</summary>
+    /// <summary>Reports that the client has disconnected.</summary>
     void Drop(ClientLink link);
 
-    /// <summary>Lets happen what may, until something is so.</summary>
+    /// <summary>Runs the server until the condition holds.</summary>
     void WaitFor(Func<bool> condition);
 }
 
-/// <summary>The client end of a link: requests in, frames out, in order.</summary>
+/// <summary>The client side of a link, which sends requests and reads frames in order.</summary>
 internal sealed class TestClient(IClientHost host, ClientLink link)
 {
     private readonly Queue<byte[]> _frames = new();
@@ -97,7 +97,7 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
         return reply;
     }
 
-    /// <summary>Sends a request that must fail.</summary>
+    /// <summary>Sends a request and returns the error code of its reply.</summary>
     public ErrorCode Error<T>(OpCode type, T record)
         where T : IJuteRecord<T> => Call(type, record).Error;
 
@@ -131,7 +131,7 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
         return (next.Type, next.Path);
     }
 
-    /// <summary>All events that have arrived; nothing else may have.</summary>
+    /// <summary>Reads all pending frames, which must all be events.</summary>
     public List<(WatchEventType Type, string Path)> Events()
     {
         var events = new List<(WatchEventType, string)>();
@@ -148,7 +148,7 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
     public Reply Create2(string path, byte[]? data = null, CreateMode mode = CreateMode.Persistent, IReadOnlyList<Acl>? acl = null) =>
         Call(OpCode.Create2, new CreateRequest(path, data ?? [], acl ?? Acl.Open, mode));
 
-    /// <summary>Creates a znode that must be created, and returns its final path.</summary>
+    /// <summary>Creates a znode, asserts success and returns its final path.</summary>
     public string Made(string path, CreateMode mode = CreateMode.Persistent, byte[]? data = null) =>
         Create(path, data, mode).Read<CreateResponse>().Path;
 
