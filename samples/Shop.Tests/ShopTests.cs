@@ -37,7 +37,9 @@ public sealed class ShopTests : IAsyncLifetime
 
         await using (await order.AcquireAsync())
         {
-            Assert.Equal(HttpStatusCode.Conflict, (await second.PostAsync("/orders/7/pay", null)).StatusCode);
+            using HttpResponseMessage refused = await second.PostAsync("/orders/007/pay", null);
+            Assert.Equal(HttpStatusCode.Conflict, refused.StatusCode);
+            Assert.Equal("application/problem+json", refused.Content.Headers.ContentType?.MediaType);
             Assert.Equal(HttpStatusCode.OK, (await second.PostAsync("/orders/8/pay", null)).StatusCode);
         }
 

@@ -1,0 +1,181 @@
+using System.Net;
+using System.Reactive.Linq;
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Integrations.Tests;
+
+public sealed class RequireLockTests : IClassFixture<LockedApplication>
+{
+    private readonly LockedApplication _app;
+    private readonly HandlerGate _gate;
+
+    public RequireLockTests(LockedApplication app)
+    {
+        _app = app;
+        _gate = app.Services.GetRequiredService<HandlerGate>();
+        _gate.Reset();
+    }
+
+    [Theory]
+    [InlineData("orders/7", "/api/orders/7/pay")]
+    [InlineData("orders/7", "/api/orders/007/pay")]
+    [InlineData("orders/7", "/mvc/orders/+007/pay")]
+    [InlineData("orders/7", "/api/orders/6/move/07")]
+    [InlineData("orders/7", "/mvc/orders/07/move/8")]
+    [InlineData("names/..", "/api/names?name=..")]
+    [InlineData("typed/0f8fad5b-d9cb-469f-a165-70867728950e-1.5-Monday", "/api/typed/0F8FAD5BD9CB469FA16570867728950E/01.500/1")]
+    public async Task Every_spelling_of_the_arguments_conflicts_with_the_lock_of_that_name(string name, string url)
+    {
+        await using (await Lock(name).AcquireAsync())
+            await AssertProblemAsync(HttpStatusCode.Conflict, name, _app.Http.GetAsync(url));
+
+        Assert.Equal(HttpStatusCode.OK, (await _app.Http.GetAsync(url)).StatusCode);
+        await AssertReleasedAsync("orders/6", "orders/7", "orders/8", name);
+    }
+
+    [Theory]
+    [InlineData("/api/orders/11/pay", "11")]
+    [InlineData("/mvc/orders/12/pay", "12")]
+    [InlineData("/api/orders/14/move/13", "13")]
+    [InlineData("/mvc/orders/15/move/16", "16")]
+    [InlineData("/api/orders/17/move/17", "17")]
+    [InlineData("/mvc/orders/18/move/18", "18")]
+    public async Task The_injected_handle_is_that_of_the_last_declared_lock(string url, string order) =>
+        Assert.StartsWith($"/locks/orders/{order}/", await _app.Http.GetStringAsync(url), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("/api/orders/20/secret", "orders/20", HttpStatusCode.Unauthorized)]
+    [InlineData("/mvc/orders/20/secret", "orders/20", HttpStatusCode.Unauthorized)]
+    [InlineData("/api/orders/abc/pay", "orders/0", HttpStatusCode.BadRequest)]
+    [InlineData("/mvc/orders/abc/pay", "orders/0", HttpStatusCode.BadRequest)]
+    public async Task A_request_that_fails_authorization_or_binding_does_not_reach_the_lock(string url, string name, HttpStatusCode status)
+    {
+        await using (await Lock(name).AcquireAsync())
+            Assert.Equal(status, (await _app.Http.GetAsync(url)).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_value_that_cannot_be_one_segment_of_a_name_is_a_bad_request()
+    {
+        foreach (string query in (string[])["", "?name=", "?name=a/b", "?name=..%2Forders", "?name=" + new string('x', 256)])
+            await AssertProblemAsync(HttpStatusCode.BadRequest, "1 to 255 characters", _app.Http.GetAsync("/api/names" + query));
+    }
+
+    [Fact]
+    public async Task A_request_waits_for_a_lock_that_is_released_in_time()
+    {
+        Task<string> response;
+        await using (await Lock("patient").AcquireAsync())
+        {
+            response = _app.Http.GetStringAsync("/api/patient");
+            await _app.Other.ObserveChildren("/locks/patient").FirstAsync(static view => view.Current?.Names.Count == 2).Timeout(Hang.Limit);
+        }
+
+        Assert.Equal("done", await response);
+    }
+
+    [Theory]
+    [InlineData("/api/orders/30/stream")]
+    [InlineData("/mvc/orders/30/stream")]
+    public async Task The_lock_is_held_while_the_result_streams(string url)
+    {
+        Task<string> response = _app.Http.GetStringAsync(url);
+        await _gate.Entered.Task.WaitAsync(Hang.Limit);
+
+        Assert.Null(await Lock("orders/30").TryAcquireAsync());
+        _gate.Opened.SetResult();
+        Assert.Equal("""["first","done"]""", await response);
+        await AssertReleasedAsync("orders/30");
+    }
+
+    [Theory]
+    [InlineData("/api/orders/40/work")]
+    [InlineData("/mvc/orders/41/work")]
+    [InlineData("/api/bundle/43")]
+    public async Task A_lost_lock_cancels_the_handler_and_returns_503(string url)
+    {
+        Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
+        await LoseLockAsync();
+
+        await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "lock was lost", response);
+    }
+
+    [Theory]
+    [InlineData("/api/orders/50/deaf")]
+    [InlineData("/mvc/orders/51/deaf")]
+    public async Task A_handler_that_ignores_the_loss_cannot_report_success(string url)
+    {
+        Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
+        await LoseLockAsync();
+        _gate.Opened.SetResult();
+
+        await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "lock was lost", response);
+    }
+
+    [Theory]
+    [InlineData("/api/orders/60/stream")]
+    [InlineData("/mvc/orders/61/stream")]
+    public async Task A_stream_that_loses_its_lock_is_aborted(string url)
+    {
+        Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
+        await LoseLockAsync();
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => response);
+    }
+
+    [Theory]
+    [InlineData("/api/orders/70/work")]
+    [InlineData("/mvc/orders/70/work")]
+    public async Task A_handler_that_throws_releases_the_lock(string url)
+    {
+        _gate.Opened.SetException(new InvalidOperationException());
+
+        Assert.Equal(HttpStatusCode.InternalServerError, (await _app.Http.GetAsync(url)).StatusCode);
+        await AssertReleasedAsync("orders/70");
+    }
+
+    [Fact]
+    public async Task An_outage_returns_503_without_the_servers_addresses()
+    {
+        await using var app = new LockedApplication();
+        await app.InitializeAsync();
+        await app.Link.RefuseAsync();
+
+        foreach (string url in (string[])["/api/orders/7/pay", "/mvc/orders/7/pay"])
+        {
+            Task<HttpResponseMessage> response = app.Http.GetAsync(url);
+            await app.Clock.AdvanceUntilAsync(response, TimeSpan.FromSeconds(15));
+            string body = await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "not processed", response);
+            Assert.DoesNotContain("127.0.0.1", body, StringComparison.Ordinal);
+        }
+    }
+
+    private static async Task<string> AssertProblemAsync(HttpStatusCode status, string text, Task<HttpResponseMessage> request)
+    {
+        using HttpResponseMessage response = await request;
+        string body = await response.Content.ReadAsStringAsync();
+        Assert.Equal((status, "application/problem+json"), (response.StatusCode, response.Content.Headers.ContentType?.MediaType));
+        Assert.Contains(text, body, StringComparison.Ordinal);
+        return body;
+    }
+
+    private IDistributedLock Lock(string name) => _app.Services.GetRequiredService<IDistributedLockProvider>().CreateLock(name);
+
+    private async Task AssertReleasedAsync(params string[] names)
+    {
+        foreach (string name in names)
+        {
+            await using IDistributedLockHandle handle = await Lock(name).AcquireAsync().AsTask().WaitAsync(Hang.Limit);
+        }
+    }
+
+    private async Task LoseLockAsync()
+    {
+        IDistributedLockHandle handle = await _gate.Entered.Task.WaitAsync(Hang.Limit);
+        await _app.Other.DeleteAsync(handle.HolderPath!.Value);
+        Assert.False(await handle.ConfirmAsync());
+    }
+}

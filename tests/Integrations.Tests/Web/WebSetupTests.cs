@@ -1,0 +1,120 @@
+using System.Reflection;
+using Coordination.AspNetCore;
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc.ApplicationModels;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Integrations.Tests;
+
+public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerFixture>
+{
+    [Theory]
+    [InlineData("orders/{order}", "no parameter 'order'")]
+    [InlineData("orders/{id:int}", "no parameter 'id:int'")]
+    [InlineData("orders/{}", "no parameter ''")]
+    [InlineData("orders/{id.Value}", "no public property 'Value'")]
+    [InlineData("orders/{at}", "of type DateTimeOffset")]
+    public async Task A_placeholder_that_cannot_be_bound_stops_the_start(string template, string reason)
+    {
+        await using WebApplication app = Build();
+        app.MapGet("/{id}/{at}", static (int id, DateTimeOffset at) => id).RequireLock(template);
+
+        Assert.Contains(reason, (await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync())).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/orders/{id}")]
+    [InlineData("orders/{id}/")]
+    [InlineData("orders/{id")]
+    [InlineData("orders/}id{")]
+    public async Task A_malformed_template_is_rejected_immediately(string template)
+    {
+        await using WebApplication app = Build();
+
+        Assert.Throws<ArgumentException>(() => app.MapGroup("/").RequireLock(template));
+    }
+
+    [Fact]
+    public async Task The_attribute_on_a_minimal_API_stops_the_start()
+    {
+        await using WebApplication app = Build();
+        app.MapGet("/{id}", [RequireLock("orders/{id}")] static (int id) => id);
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
+        Assert.Contains("only on controllers", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task RequireLock_on_the_routes_of_controllers_stops_the_start()
+    {
+        WebApplicationBuilder builder = LockedApplication.NewBuilder();
+        builder.AddCoordination(fixture.Server.ConnectionString).UseTestClock();
+        builder.Services.AddRouting().AddControllers().AddApplicationPart(typeof(OrdersController).Assembly);
+        await using WebApplication app = builder.Build();
+        app.MapGroup("/grouped").RequireLock("group").MapControllers();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
+        Assert.Contains("[RequireLock(\"group\")]", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_attribute_validates_its_placeholders_when_MVC_builds_its_model()
+    {
+        var action = new ActionModel(typeof(OrdersController).GetMethod(nameof(OrdersController.Pay))!, []);
+        IActionModelConvention attribute = new RequireLockAttribute("orders/{order}");
+        action.Controller = new(typeof(OrdersController).GetTypeInfo(), []);
+
+        Assert.Contains("no parameter", Assert.Throws<InvalidOperationException>(() => attribute.Apply(action)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_handle_outside_a_locked_request_names_the_missing_call()
+    {
+        await using WebApplication app = Build();
+        await using AsyncServiceScope scope = app.Services.CreateAsyncScope();
+        var handle = scope.ServiceProvider.GetRequiredService<IDistributedLockHandle>();
+
+        Assert.Contains("RequireLock", Assert.Throws<InvalidOperationException>(() => handle.FencingToken).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_connection_string_in_code_replaces_the_configured_one_and_keeps_the_other_options()
+    {
+        WebApplicationBuilder builder = LockedApplication.NewBuilder();
+        builder.Configuration.AddInMemoryCollection(
+        [
+            new("ConnectionStrings:Coordination", fixture.Server.ConnectionString + "/other"),
+            new("Coordination:ConnectionString", fixture.Server.ConnectionString + "/another"),
+            new("Coordination:SessionTimeout", "00:00:07"),
+        ]);
+        builder.AddCoordination(fixture.Server.ConnectionString);
+        await using WebApplication app = builder.Build();
+
+        CoordinationOptions options = app.Services.GetRequiredService<IOptions<CoordinationOptions>>().Value;
+        Assert.Equal((fixture.Server.ConnectionString, TimeSpan.FromSeconds(7)), (options.ConnectionString, options.SessionTimeout));
+    }
+
+    [Fact]
+    public void The_name_of_a_connection_string_is_not_taken_for_a_host()
+    {
+        WebApplicationBuilder builder = LockedApplication.NewBuilder();
+        builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:zk", fixture.Server.ConnectionString)]);
+
+        var error = Assert.Throws<ArgumentException>(() => builder.AddCoordination("zk"));
+        Assert.Contains("AddCoordinationClient(\"zk\")", error.Message, StringComparison.Ordinal);
+    }
+
+    private WebApplication Build()
+    {
+        WebApplicationBuilder builder = LockedApplication.NewBuilder();
+        builder.AddCoordination(fixture.Server.ConnectionString).UseTestClock();
+        return builder.Build();
+    }
+}
