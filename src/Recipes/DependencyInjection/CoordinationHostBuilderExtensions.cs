@@ -1,8 +1,9 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>Provides the extension method that sets up the client and the recipes in one call.</summary>
+/// <summary>Provides the extension methods that set up the client and the recipes in one call.</summary>
 public static class CoordinationHostBuilderExtensions
 {
     /// <summary>Registers the client and <see cref="Coordination.Recipes.IDistributedLockProvider"/>.</summary>
@@ -16,5 +17,32 @@ public static class CoordinationHostBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Services.AddCoordination().AddLocks();
+    }
+
+    /// <summary>Registers the client for a connection string, and <see cref="Coordination.Recipes.IDistributedLockProvider"/>.</summary>
+    /// <remarks>
+    /// The other options are bound from the <c>Coordination</c> section. The connection string takes precedence over a configured one and
+    /// over an embedded server.
+    /// </remarks>
+    /// <param name="builder">The host application builder.</param>
+    /// <param name="connectionString">The servers and an optional chroot, such as <c>zk1:2181,zk2:2181/shop</c>.</param>
+    /// <returns>A builder for adding configuration, recipes, health checks and callbacks to the client.</returns>
+    /// <exception cref="ArgumentException">The connection string is empty, or is the name of an entry in <c>ConnectionStrings</c>.</exception>
+    public static ICoordinationBuilder AddCoordination(this IHostApplicationBuilder builder, string connectionString)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
+
+        // An Aspire AppHost passes a resource name to a method of this name. Here it would be taken for a host name.
+        if (builder.Configuration.GetConnectionString(connectionString) is not null)
+        {
+            throw new ArgumentException(
+                $"'{connectionString}' is the name of an entry in ConnectionStrings. To use that entry, call "
+                + $"AddCoordinationClient(\"{connectionString}\"). To connect to a host of that name, add its port.",
+                nameof(connectionString));
+        }
+
+        builder.Services.AddCoordination(builder.Configuration.GetSection("Coordination"));
+        return builder.Services.AddCoordination(connectionString).AddLocks();
     }
 }
