@@ -17,7 +17,7 @@ complain() {
     failures=$((failures + 1))
 }
 
-for project in Protocol Client Recipes Server DataProtection Dashboard ServiceDiscovery Aspire.Hosting DistributedLock Orleans Cli; do
+for project in Protocol Client Recipes Server AspNetCore Caching DataProtection Dashboard ServiceDiscovery Aspire.Hosting DistributedLock Orleans Cli; do
     id="Coordination.$project"
     package=$(find "$output" -name "$id.[0-9]*.nupkg")
     symbols=$(find "$output" -name "$id.[0-9]*.snupkg")

@@ -22,14 +22,9 @@ if (servers is null && builder.Environment.IsDevelopment())
 WebApplication app = builder.Build();
 app.MapHealthChecks("/health");
 
-// One instance at a time processes the payment for an order.
-app.MapPost("/orders/{id:int}/pay", static async (int id, IDistributedLockProvider locks, CancellationToken ct) =>
-{
-    await using IDistributedLockHandle? handle = await locks.CreateLock($"orders/{id}").TryAcquireAsync(TimeSpan.Zero, ct);
-    return handle is null
-        ? Results.Text("The order is locked.", statusCode: StatusCodes.Status409Conflict)
-        : Results.Text($"Paid with fencing token {handle.FencingToken}.");
-});
+// One request at a time, on any instance, processes the payment for an order. Another one waits for a second and then gets 409.
+app.MapPost("/orders/{id:int}/pay", static (int id, IDistributedLockHandle handle) => $"Paid order {id} with fencing token {handle.FencingToken}.")
+    .RequireLock("orders/{id}");
 
 // A write reaches every instance. An invalid value, such as "abc" or 101, leaves the last valid one in use.
 app.MapGet("/vat", static (IOptionsMonitor<Prices> prices) => prices.CurrentValue.Vat);

@@ -13,7 +13,7 @@ public sealed class ApiTests
     public static TheoryData<string> Packages =>
     [
         "Protocol", "Client", "Recipes", "Server", "DataProtection", "Dashboard", "ServiceDiscovery", "Aspire.Hosting", "DistributedLock",
-        "Orleans",
+        "Orleans", "AspNetCore", "Caching",
     ];
 
     /// <summary>A change of the public API shows up as a change of a file under docs/api, which a reviewer sees.</summary>

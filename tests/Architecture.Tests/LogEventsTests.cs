@@ -9,7 +9,7 @@ public sealed class LogEventsTests
     private const string Page = "docs/log-events.md";
 
     /// <summary>The projects that log. Each has a section on the page and the category <c>Coordination.{project}</c>.</summary>
-    private static readonly string[] Projects = ["Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];
+    private static readonly string[] Projects = ["Caching", "Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];
 
     [Fact]
     public void The_page_matches_the_code()

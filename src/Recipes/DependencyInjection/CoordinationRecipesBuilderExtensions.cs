@@ -124,6 +124,7 @@ public static class CoordinationRecipesBuilderExtensions
         {
             services.TryAddSingleton(s => NewContext(s, s.GetRequiredService<ICoordinationClient>(), name));
             services.TryAddSingleton<IDistributedLockProvider>(s => NewLocks(s, key, name));
+            AspNetCorePackage.AddTo(services);
         }
         else
         {

@@ -1,0 +1,70 @@
+using Coordination.Recipes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.AspNetCore;
+
+/// <summary>Applies all <c>RequireLock</c> calls of one endpoint and its groups. It is also the endpoint's metadata.</summary>
+internal sealed class EndpointLockFilter
+{
+    private readonly List<LockTemplate> _templates = [];
+
+    /// <summary>Whether the endpoint runs this filter. Some kinds of endpoint, such as Razor Pages, ignore endpoint filters.</summary>
+    public bool IsInstalled { get; private set; }
+
+    public static void Add(EndpointBuilder endpoint, LockTemplate template)
+    {
+        // MVC stores endpoint filters on the action, so of two routes to one action, both would run the filters of the last.
+        if (endpoint.Metadata.OfType<ControllerActionDescriptor>().Any())
+        {
+            throw new InvalidOperationException(
+                $"RequireLock was called on a route of the controller action '{endpoint.DisplayName}'. "
+                + $"Put [RequireLock(\"{template.Text}\")] on the action or its controller instead.");
+        }
+
+        if (endpoint.Metadata.OfType<EndpointLockFilter>().FirstOrDefault() is not { } filter)
+        {
+            filter = new();
+            endpoint.Metadata.Add(filter);
+            endpoint.FilterFactories.Add((context, next) => filter.Install(context, next, endpoint.DisplayName));
+            if (endpoint.RequestDelegate is { } inner)
+                endpoint.RequestDelegate = context => RequestLocks.Of(context).RunAsync(context, inner);
+        }
+
+        filter._templates.Add(template);
+    }
+
+    private EndpointFilterDelegate Install(EndpointFilterFactoryContext factory, EndpointFilterDelegate next, string? endpoint)
+    {
+        if (factory.ApplicationServices.GetService<IServiceProviderIsService>()?.IsService(typeof(IDistributedLockProvider)) == false)
+            throw PackageSetup.NotRegistered();
+
+        Func<IList<object?>, RequiredLock>[] names = [.. _templates.Select(template => template.Bind(factory.MethodInfo, endpoint))];
+        int[] tokens =
+        [
+            .. from parameter in factory.MethodInfo.GetParameters()
+               where parameter.ParameterType == typeof(CancellationToken)
+               select parameter.Position,
+        ];
+        IsInstalled = true;
+        return async invocation =>
+        {
+            // Minimal APIs run filters even if binding failed. The arguments then have default values, and the handler is skipped.
+            HttpContext context = invocation.HttpContext;
+            if (context.Response.StatusCode == StatusCodes.Status400BadRequest)
+                return TypedResults.Empty;
+
+            RequestLocks locks = RequestLocks.Of(context);
+            if (await locks.AcquireAsync(context, Array.ConvertAll(names, name => name(invocation.Arguments))) is { } refusal)
+                return refusal;
+
+            foreach (int position in tokens)
+                invocation.Arguments[position] = context.RequestAborted;
+            object? result = await next(invocation);
+            locks.ThrowIfLost();
+            return result;
+        };
+    }
+}

@@ -1,0 +1,55 @@
+using Coordination.Recipes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Coordination.AspNetCore;
+
+/// <summary>Registers this package's services, and validates the locks of all endpoints when the application starts.</summary>
+internal sealed class PackageSetup : IStartupFilter
+{
+    /// <summary>Called by name from <c>Coordination.Recipes</c>, so that an application needs no second call. Do not rename it.</summary>
+    public static void Register(IServiceCollection services)
+    {
+        services.TryAddScoped<RequestLocks>();
+        services.TryAddScoped<IDistributedLockHandle, InjectedHandle>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PackageSetup>());
+    }
+
+    public static InvalidOperationException NotRegistered() =>
+        new("RequireLock needs the locks of the default Coordination client. Call builder.AddCoordination() before builder.Build().");
+
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+    {
+        next(app);
+
+        // Reading the endpoints builds them, which binds their templates. Routing would do that only for the first request.
+        foreach (Endpoint endpoint in app.ApplicationServices.GetService<EndpointDataSource>()?.Endpoints ?? [])
+            Validate(endpoint);
+    };
+
+    private static void Validate(Endpoint endpoint)
+    {
+        EndpointMetadataCollection metadata = endpoint.Metadata;
+        if (metadata.GetMetadata<ISuppressMatchingMetadata>() is { SuppressMatching: true })
+            return;
+
+        if (metadata.GetMetadata<RequireLockAttribute>() is { } attribute && metadata.GetMetadata<ControllerActionDescriptor>() is null)
+        {
+            throw new InvalidOperationException(
+                $"The endpoint '{endpoint.DisplayName}' has [RequireLock], which works only on controllers. "
+                + $"Call .RequireLock(\"{attribute.Template}\") on the endpoint instead.");
+        }
+
+        if (metadata.GetMetadata<EndpointLockFilter>() is { IsInstalled: false })
+        {
+            throw new InvalidOperationException(
+                $"RequireLock cannot protect the endpoint '{endpoint.DisplayName}', because it does not run endpoint filters. "
+                + "Acquire the lock in its handler instead.");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Globalization;
+
+namespace Coordination.Caching;
+
+/// <summary>Maps keys and tags to a fixed set of znodes. All instances must agree on this mapping, so it can never change.</summary>
+internal static class Buckets
+{
+    /// <summary>The bucket that every entry depends on. The tag <c>*</c> maps to it.</summary>
+    public const int All = 2 * PerKind;
+
+    /// <summary>Keys and tags have separate buckets, so that removing one key never removes all entries of a tag.</summary>
+    private const int PerKind = 1024;
+
+    public static int OfKey(string key) => (int)(Hash(key) % PerKind);
+
+    public static int OfTag(string tag) => tag == "*" ? All : PerKind + (int)(Hash(tag) % PerKind);
+
+    public static string NameOf(int bucket) => bucket switch
+    {
+        All => "all",
+        < PerKind => $"key-{bucket}",
+        _ => $"tag-{bucket - PerKind}",
+    };
+
+    /// <summary>Returns the bucket that a znode name stands for, or null for any other name.</summary>
+    public static int? Parse(string name)
+    {
+        if (name == NameOf(All))
+            return All;
+        if (name.Length < 5 || !int.TryParse(name.AsSpan(4), NumberStyles.None, CultureInfo.InvariantCulture, out int number) || number >= PerKind)
+            return null;
+        return name == NameOf(number) ? number : name == NameOf(PerKind + number) ? PerKind + number : null;
+    }
+
+    /// <summary>FNV-1a over UTF-16 code units, folded so that the low bits depend on the high ones.</summary>
+    public static ulong Hash(string text)
+    {
+        ulong hash = 14695981039346656037;
+        foreach (char unit in text)
+            hash = (hash ^ unit) * 1099511628211;
+        return hash ^ (hash >> 32);
+    }
+}

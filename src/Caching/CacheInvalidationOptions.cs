@@ -1,0 +1,11 @@
+namespace Coordination.Caching;
+
+/// <summary>Provides options for <c>AddCacheInvalidation</c>.</summary>
+public sealed class CacheInvalidationOptions
+{
+    /// <summary>
+    /// Gets or sets a value indicating whether the cache stays in use while the client is disconnected, although other instances may have
+    /// removed its entries. The default is <see langword="false"/>: every read runs its factory until the client has reconnected.
+    /// </summary>
+    public bool ServeStaleWhileDisconnected { get; set; }
+}

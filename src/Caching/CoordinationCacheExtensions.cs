@@ -1,0 +1,94 @@
+using Coordination.Caching;
+using Coordination.Client;
+using Coordination.Protocol;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Provides the extension method that shares <see cref="HybridCache"/> removals between instances.</summary>
+public static class CoordinationCacheExtensions
+{
+    /// <summary>
+    /// Makes <c>RemoveAsync</c>, <c>RemoveByTagAsync</c> and <c>SetAsync</c> of the application's <see cref="HybridCache"/> invalidate the
+    /// entries of every instance that uses the same path.
+    /// </summary>
+    /// <remarks>
+    /// You can call <c>AddHybridCache</c> before or after this method, or not at all. While the client is disconnected, removals throw and
+    /// reads bypass the cache.
+    /// </remarks>
+    /// <param name="builder">The client builder.</param>
+    /// <param name="path">The path of the znode under which removals are recorded.</param>
+    /// <param name="configure">An optional delegate that configures the options.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    /// <exception cref="ArgumentException">The path is not a valid znode path.</exception>
+    /// <exception cref="InvalidOperationException">The method was already called.</exception>
+    public static ICoordinationBuilder AddCacheInvalidation(
+        this ICoordinationBuilder builder, string path, Action<CacheInvalidationOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ZnodePath root = path;
+        IServiceCollection services = builder.Services;
+        object? clientKey = builder.ServiceKey;
+        if (services.Any(static service => service.ServiceType == typeof(RemovalTracker)))
+            throw new InvalidOperationException("AddCacheInvalidation was already called. An application has one HybridCache, so call it once.");
+
+        services.AddHybridCache();
+        services.AddOptions<CacheInvalidationOptions>().Configure(options => configure?.Invoke(options));
+        services.PostConfigure<HybridCacheOptions>(static options =>
+            options.MaximumKeyLength = int.CreateSaturating((long)options.MaximumKeyLength + InvalidatingCache.SuffixLength));
+        services.AddSingleton(s => new RemovalTracker(
+            clientKey is null ? s.GetRequiredService<ICoordinationClient>() : s.GetRequiredKeyedService<ICoordinationClient>(clientKey),
+            root,
+            s.GetRequiredService<TimeProvider>(),
+            (s.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Caching")));
+        services.AddHostedService(static s => new StartupCheck(s));
+
+        object innerKey = MoveToPrivateKey(services);
+        services.AddSingleton<HybridCache>(s =>
+        {
+            var cache = new InvalidatingCache(
+                s.GetRequiredKeyedService<HybridCache>(innerKey),
+                s.GetRequiredService<RemovalTracker>(),
+                s.GetRequiredService<IOptions<CacheInvalidationOptions>>().Value.ServeStaleWhileDisconnected,
+                s.GetRequiredService<IOptions<HybridCacheOptions>>().Value.DefaultEntryOptions?.Flags);
+            s.GetRequiredService<RemovalTracker>().Start();
+            return cache;
+        });
+        return builder;
+    }
+
+    /// <summary>Hides the registered cache from the application. The container still creates and disposes it.</summary>
+    private static object MoveToPrivateKey(IServiceCollection services)
+    {
+        object key = new();
+        ServiceDescriptor cache = services.Last(static service => service.ServiceType == typeof(HybridCache) && !service.IsKeyedService);
+        services.Remove(cache);
+        services.Add(cache switch
+        {
+            { ImplementationInstance: { } instance } => new(typeof(HybridCache), key, instance),
+            { ImplementationFactory: { } factory } => new(typeof(HybridCache), key, (s, _) => factory(s), cache.Lifetime),
+            _ => new ServiceDescriptor(typeof(HybridCache), key, cache.ImplementationType!, cache.Lifetime),
+        });
+        return key;
+    }
+
+    /// <summary>Starts the watch with the host, and fails if a later registration has replaced the invalidating cache.</summary>
+    private sealed class StartupCheck(IServiceProvider services) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            HybridCache cache = services.GetRequiredService<HybridCache>();
+            return services.GetRequiredService<RemovalTracker>().IsStarted
+                ? Task.CompletedTask
+                : throw new InvalidOperationException(
+                    $"{cache.GetType().Name} was registered as the HybridCache after AddCacheInvalidation, so removals would not reach other "
+                    + "instances. Register it before you call AddCacheInvalidation.");
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,37 @@
+namespace Coordination.Caching;
+
+/// <summary>The zxid of each bucket's last removal, within one history of the servers. The zxids only increase.</summary>
+internal sealed class RemovalState
+{
+    private readonly long[] _zxids = new long[Buckets.All + 1];
+    private readonly Lock _gate = new();
+    private ulong _generation;
+
+    /// <summary>Whether all buckets have been read.</summary>
+    public bool IsLoaded { get; set; }
+
+    /// <summary>Whether the watch is active and has caught up.</summary>
+    public bool IsCurrent { get; set; }
+
+    /// <summary>
+    /// The hash of the random data of <see cref="Buckets.All"/>. It separates entries from those of another path or history, where the same
+    /// zxids mean other removals.
+    /// </summary>
+    public ulong Generation => Volatile.Read(ref _generation);
+
+    /// <summary>Returns the zxid of the bucket's last removal, or zero if there was none.</summary>
+    public long ZxidOf(int bucket) => Volatile.Read(ref _zxids[bucket]);
+
+    /// <summary>Records a removal, from the watch or from this instance's own write, whichever arrives first.</summary>
+    public void Record(int bucket, long zxid, string data)
+    {
+        lock (_gate)
+        {
+            if (zxid <= _zxids[bucket])
+                return;
+            if (bucket == Buckets.All)
+                Volatile.Write(ref _generation, Buckets.Hash(data));
+            Volatile.Write(ref _zxids[bucket], zxid);
+        }
+    }
+}

@@ -1,0 +1,225 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Caching;
+
+/// <summary>Writes removals to the bucket znodes, and keeps a <see cref="RemovalState"/> up to date with one tree watch.</summary>
+internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePath root, TimeProvider time, ILogger logger) : IDisposable
+{
+    private const int MaxAttempts = 3;
+    private static readonly TimeSpan FirstLoadLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _firstLoad = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _sessionGate = new();
+    private volatile RemovalState _state = new();
+    private volatile bool _isReadOnly;
+    private volatile bool _needsGeneration;
+
+    /// <summary>Identifies the last session that reported a history reset. Session IDs can repeat after a reset.</summary>
+    private CancellationToken _resetSession;
+
+    public bool IsStarted { get; private set; }
+
+    /// <summary>Completes when the buckets are first loaded, or when that has failed or taken too long.</summary>
+    public Task FirstLoad => _firstLoad.Task;
+
+    public void Start()
+    {
+        IsStarted = true;
+        CancellationToken stop = _stop.Token;
+        _ = Task.Run(() => RunAsync(stop), CancellationToken.None);
+    }
+
+    /// <summary>Returns the state to build cache keys from, or null if the cache must be bypassed.</summary>
+    public RemovalState? UsableState(bool allowStale)
+    {
+        RemovalState state = _state;
+        return state.IsLoaded && (allowStale || (state.IsCurrent && !_isReadOnly)) ? state : null;
+    }
+
+    /// <summary>Invalidates a bucket. This instance sees the removal before the call returns.</summary>
+    /// <returns>The zxid of the removal, and the state whose history it belongs to.</returns>
+    public async Task<(long Zxid, RemovalState State)> RemoveAsync(int bucket, CancellationToken cancellationToken)
+    {
+        string data = bucket == Buckets.All ? Guid.NewGuid().ToString("N") : "";
+        int failures = 0;
+        while (true)
+        {
+            RemovalState state = _state;
+            try
+            {
+                ZnodeStat stat = await WriteAsync(bucket, data, cancellationToken).ConfigureAwait(false);
+                state.Record(bucket, stat.Mzxid, data);
+
+                // A state that was created meanwhile may have read the bucket before this write, and may belong to another history.
+                if (state == _state)
+                    return (stat.Mzxid, state);
+            }
+            catch (OutcomeUnknownException) when (++failures < MaxAttempts)
+            {
+                // Removing twice is harmless.
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        // The source has no timer, and the loop may still use its token.
+        _stop.Cancel();
+    }
+
+    private ZnodePath PathOf(int bucket) => root / Buckets.NameOf(bucket);
+
+    private async Task<ZnodeStat> WriteAsync(int bucket, string data, CancellationToken cancellationToken)
+    {
+        if (bucket == Buckets.All)
+            return await client.CreateOrSetAsync(PathOf(bucket), data, cancellationToken).ConfigureAwait(false);
+
+        while (true)
+        {
+            try
+            {
+                return await client.SetAsync(PathOf(bucket), ReadOnlyMemory<byte>.Empty, null, cancellationToken).ConfigureAwait(false);
+            }
+            catch (ZnodeNotFoundException)
+            {
+                await CreateAsync(bucket, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Gives a new bucket the ACL of <see cref="Buckets.All"/>, which every instance that uses the cache can read. With this client's default
+    /// ACL, the watch of another instance could skip the bucket and miss its removals.
+    /// </summary>
+    private async Task CreateAsync(int bucket, CancellationToken cancellationToken)
+    {
+        try
+        {
+            ZnodeAcl acl = await client.GetAclAsync(PathOf(Buckets.All), cancellationToken).ConfigureAwait(false);
+            await client.CreateAsync(PathOf(bucket), default, new() { Acl = acl.Entries }, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ZnodeNotFoundException)
+        {
+            await RemoveAsync(Buckets.All, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ZnodeExistsException)
+        {
+            // Another caller created it.
+        }
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        try
+        {
+            using ITimer limit = time.CreateTimer(_ => _firstLoad.TrySetResult(), null, FirstLoadLimit, Timeout.InfiniteTimeSpan);
+            using IDisposable sessions = client.SessionChanges.Subscribe(
+                change =>
+                {
+                    _isReadOnly = change.State == SessionState.ConnectedReadOnly;
+                    CheckHistory(change.Session);
+                },
+                static _ => { });
+            await WatchRepeatedlyAsync(stop);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            // The container or the client was disposed.
+        }
+        finally
+        {
+            _state = new();
+            _firstLoad.TrySetResult();
+        }
+    }
+
+    private async Task WatchRepeatedlyAsync(CancellationToken stop)
+    {
+        bool isReported = false;
+        while (true)
+        {
+            try
+            {
+                if (_needsGeneration)
+                    await StartGenerationAsync(stop);
+                if (!await WatchAsync(stop))
+                    return;
+                (_state, _needsGeneration, isReported) = (new(), true, false);
+            }
+            catch (CoordinationException e)
+            {
+                if (!isReported || _state.IsLoaded)
+                    WatchFailed(logger, e, root.Value);
+                (_state, isReported) = (new(), true);
+                _firstLoad.TrySetResult();
+                await Task.Delay(RetryDelay, time, stop);
+            }
+        }
+    }
+
+    private async Task StartGenerationAsync(CancellationToken stop)
+    {
+        // Cleared first, so that a reset during the write starts another generation.
+        _needsGeneration = false;
+        try
+        {
+            await RemoveAsync(Buckets.All, stop);
+
+            // The tree watch skips znodes that it cannot read. This read throws instead.
+            await client.TryGetAsync(PathOf(Buckets.All), stop);
+        }
+        catch (CoordinationException)
+        {
+            _needsGeneration = true;
+            throw;
+        }
+    }
+
+    /// <returns>True if removals may have been lost, so that old entries could reappear. False if the client was disposed.</returns>
+    private async Task<bool> WatchAsync(CancellationToken stop)
+    {
+        RemovalState state = _state;
+        await foreach (TreeChange change in client.WatchTreeAsync(root, new() { MaxDepth = 1 }, stop))
+        {
+            CheckHistory(client.Session);
+            if (_needsGeneration)
+                return true;
+
+            if (change.Kind == TreeChangeKind.Suspended)
+            {
+                state.IsCurrent = false;
+            }
+            else if (change.Kind is TreeChangeKind.Initialized or TreeChangeKind.Resynced)
+            {
+                if (state.ZxidOf(Buckets.All) == 0)
+                    return true;
+                (state.IsCurrent, state.IsLoaded) = (true, true);
+                _firstLoad.TrySetResult();
+            }
+            else if (change.Path != root && Buckets.Parse(change.Path.Name) is { } bucket)
+            {
+                if (change.After is not { } znode || znode.Stat.Mzxid < change.Before?.Stat.Mzxid)
+                    return true;
+                state.Record(bucket, znode.Stat.Mzxid, znode.ReadText());
+            }
+        }
+
+        return false;
+    }
+
+    private void CheckHistory(SessionInfo session)
+    {
+        lock (_sessionGate)
+        {
+            if (session.HistoryWasReset && session.Lost != _resetSession)
+                (_resetSession, _needsGeneration) = (session.Lost, true);
+        }
+    }
+
+    [LoggerMessage(7000, LogLevel.Warning, "Cannot watch {Path} for cache removals. The cache is bypassed until a retry succeeds.")]
+    private static partial void WatchFailed(ILogger logger, Exception exception, string path);
+}

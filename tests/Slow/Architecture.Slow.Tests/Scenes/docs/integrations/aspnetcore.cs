@@ -1,0 +1,2 @@
+global using Coordination.AspNetCore;
+global using Microsoft.AspNetCore.Mvc;
