@@ -11,9 +11,10 @@ HostApplicationBuilder builder = Host.CreateApplicationBuilder();
 string? connect = args is ["--connect", var address, ..] ? address : null;
 if (connect is null)
     builder.Services.AddEmbeddedCoordinationServer();
-builder.Services
-    .AddCoordination(o => (o.ConnectionString, o.SessionTimeout) = (connect ?? "", TimeSpan.FromSeconds(6)))
-    .AddElectedService<Counter>("/samples/counter/leader");
+else
+    builder.Configuration["ConnectionStrings:Coordination"] = connect;
+builder.AddCoordination().AddElectedService<Counter>("/samples/counter/leader");
+builder.Services.Configure<CoordinationOptions>(static options => options.SessionTimeout = TimeSpan.FromSeconds(6));
 using IHost host = builder.Build();
 await host.StartAsync();
 string server = connect ?? host.Services.GetRequiredService<ICoordinationEndpoint>().ConnectionString;

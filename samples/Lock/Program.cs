@@ -9,7 +9,9 @@ HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
 string? connect = args is ["--connect", var address, ..] ? address : null;
 if (connect is null)
     builder.Services.AddEmbeddedCoordinationServer();
-builder.Services.AddCoordination(o => o.ConnectionString = connect ?? "").AddLocks("/samples");
+else
+    builder.Configuration["ConnectionStrings:Coordination"] = connect;
+builder.AddCoordination().AddLocks("/samples");
 using IHost host = builder.Build();
 await host.StartAsync();
 
