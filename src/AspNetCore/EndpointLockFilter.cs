@@ -1,7 +1,6 @@
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.AspNetCore;
@@ -16,14 +15,6 @@ internal sealed class EndpointLockFilter
 
     public static void Add(EndpointBuilder endpoint, LockTemplate template)
     {
-        // MVC stores endpoint filters on the action, so of two routes to one action, both would run the filters of the last.
-        if (endpoint.Metadata.OfType<ControllerActionDescriptor>().Any())
-        {
-            throw new InvalidOperationException(
-                $"RequireLock was called on a route of the controller action '{endpoint.DisplayName}'. "
-                + $"Put [RequireLock(\"{template.Text}\")] on the action or its controller instead.");
-        }
-
         if (endpoint.Metadata.OfType<EndpointLockFilter>().FirstOrDefault() is not { } filter)
         {
             filter = new();

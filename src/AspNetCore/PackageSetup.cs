@@ -45,6 +45,14 @@ internal sealed class PackageSetup : IStartupFilter
                 + $"Call .RequireLock(\"{attribute.Template}\") on the endpoint instead.");
         }
 
+        // MVC stores endpoint filters on the action, so two routes to one action would both run the filters of the last.
+        if (metadata.GetMetadata<EndpointLockFilter>() is not null && metadata.GetMetadata<ControllerActionDescriptor>() is not null)
+        {
+            throw new InvalidOperationException(
+                $"RequireLock was called on a route of the controller action '{endpoint.DisplayName}'. "
+                + "Put [RequireLock] on the action or its controller instead.");
+        }
+
         if (metadata.GetMetadata<EndpointLockFilter>() is { IsInstalled: false })
         {
             throw new InvalidOperationException(

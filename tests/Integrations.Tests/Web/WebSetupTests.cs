@@ -61,7 +61,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
         app.MapGroup("/grouped").RequireLock("group").MapControllers();
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
-        Assert.Contains("[RequireLock(\"group\")]", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Put [RequireLock]", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
