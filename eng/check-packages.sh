@@ -25,7 +25,7 @@ for project in Protocol Client Recipes Server DataProtection Dashboard ServiceDi
     [ -f "$symbols" ] || { complain "$id has no symbol package"; continue; }
 
     /usr/bin/python3 - "$id" "$package" "$symbols" <<'PYTHON' || complain "$id is incomplete"
-import re, sys, zipfile
+import os, re, sys, zipfile
 name, package, symbols = sys.argv[1:]
 files = zipfile.ZipFile(package).namelist()
 spec = zipfile.ZipFile(package).read(f"{name}.nuspec").decode("utf-8")
@@ -37,6 +37,10 @@ if not readme.startswith(f"# {name}\n"):
 problems += [f"the README's link {link} works only in the repository" for link in re.findall(r"\]\((?!https://)([^)]*)\)", readme)]
 problems += [f"the manifest lacks {text}" for text in (
     f"<id>{name}</id>", '<license type="expression">Apache-2.0</license>', "<readme>README.md</readme>", "<description>") if text not in spec]
+if re.search(r'<repository [^>]*url="(?!https://)', spec):
+    problems.append("the repository's URL is not an HTTPS address")
+if any(os.fsencode(f"{os.getcwd()}/src/") in zipfile.ZipFile(package).read(file) for file in files):
+    problems.append("the package contains the path of this checkout")
 analyzers = [file for file in files if file.startswith("analyzers/")]
 if analyzers != (["analyzers/dotnet/cs/Coordination.Analyzers.dll"] if name == "Coordination.Recipes" else []):
     problems.append(f"the analyzers are {analyzers}")
