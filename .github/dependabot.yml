@@ -1,0 +1,22 @@
+version: 2
+updates:
+  - package-ecosystem: nuget
+    directories: [/, /tests/Slow]
+    schedule:
+      interval: monthly
+    groups:
+      packages:
+        update-types: [minor, patch]
+    ignore:
+      # The analyzers must load in the oldest supported compiler. See OldestCompilerVersion in Directory.Packages.props.
+      - dependency-name: Microsoft.CodeAnalysis.CSharp
+      # Its version must match that of Microsoft.CodeAnalysis.CSharp.
+      - dependency-name: Microsoft.CodeAnalysis.Workspaces.Common
+
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+    groups:
+      actions:
+        patterns: ["*"]
