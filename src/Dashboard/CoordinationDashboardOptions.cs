@@ -49,6 +49,9 @@ public sealed class CoordinationDashboardOptions
     /// <summary>How long scans and cached reads outlive the last request for them.</summary>
     internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>The most znodes that the search for services outside <see cref="ServicesPath"/> visits in one pass.</summary>
+    internal int ServiceSearchLimit { get; set; } = 100_000;
+
     internal string? Violation() => (
         from path in (string[])[ConfigurationPath, ServicesPath, .. ElectionPaths]
         let reason = ZnodePath.Violation(path)

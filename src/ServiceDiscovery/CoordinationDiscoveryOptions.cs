@@ -8,4 +8,17 @@ public sealed class CoordinationDiscoveryOptions
     /// use the other providers until the list arrives. The default is 5 seconds.
     /// </summary>
     public TimeSpan InitialLookupTimeout { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether <c>https+http</c> also calls instances without TLS while others have it. The default is
+    /// <see langword="true"/>. Set it to <see langword="false"/> to use only the first scheme that any instance supports.
+    /// </summary>
+    public bool AllowMixedSchemes { get; set; } = true;
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether HTTP and gRPC clients send the service's name as the <c>Host</c> header. TLS certificates
+    /// must then name the service instead of the instance's address. The default is <see langword="false"/>.
+    /// </summary>
+    /// <remarks>YARP's destination resolver ignores this option. Set the destination's <c>Host</c> instead.</remarks>
+    public bool UseServiceNameAsHost { get; set; }
 }

@@ -66,6 +66,39 @@ public sealed class ViewTests
     }
 
     [Fact]
+    public async Task Services_are_found_under_a_chroot_and_under_other_base_paths()
+    {
+        const string entry = """{"name":"stock","address":"192.0.2.1","port":80,"registrationTimeUTC":1}""";
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/services/stock/one", entry, CreateKind.Ephemeral);
+        await site.CreateAsync("/shop/services/stock/static", entry);
+        await site.CreateAsync("/templates/stock/example", entry);
+        Assert.Equal(["/services/stock", "/shop/services/stock"], Site.Column((await site.ViewAsync("services"))["list"], "path"));
+
+        await site.CreateAsync("/discovery/stock/two", entry, CreateKind.Ephemeral);
+
+        JsonNode services = await site.ViewAsync("services", static data => (int)data["list"]!["total"]! == 3);
+        Assert.Equal(["1", "1", "1"], Site.Column(services["list"], "total"));
+        Assert.Equal(["two"], Site.Column((await site.ViewAsync("services?path=/discovery/stock"))["list"], "id"));
+    }
+
+    [Fact]
+    public async Task Search_for_services_stops_at_its_limit_but_the_services_path_is_complete()
+    {
+        await using Site site = await Site.StartAsync(static options => options.ServiceSearchLimit = 20);
+        IZnodeTransaction fill = site.Client.BeginTransaction().Create("/services").Create("/services/orders");
+        for (int i = 0; i < 30; i++)
+            fill.Create($"/services/orders/{i}", """{"name":"orders","registrationTimeUTC":1}"""u8.ToArray());
+        Assert.True((await fill.CommitAsync()).Committed);
+        await site.CreateAsync("/shop/services/stock/one", """{"name":"stock","registrationTimeUTC":1}""");
+
+        JsonNode services = await site.ViewAsync("services");
+
+        Assert.Equal(["30", "1"], Site.Column(services["list"], "total"));
+        Assert.True((bool)services["searchStopped"]!);
+    }
+
+    [Fact]
     public async Task Large_lists_are_sorted_paged_and_filtered()
     {
         await using Site site = await Site.StartAsync();

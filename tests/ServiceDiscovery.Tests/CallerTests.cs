@@ -168,18 +168,6 @@ public sealed class CallerTests : IAsyncLifetime
         Destinations = new Dictionary<string, DestinationConfig> { ["all"] = new() { Address = $"https+http://{service}" } },
     };
 
-    private static async Task<string> OrErrorAsync(Task<string> call)
-    {
-        try
-        {
-            return await call;
-        }
-        catch (HttpRequestException)
-        {
-            return "error";
-        }
-    }
-
     private void AddProvider(WebApplicationBuilder builder) =>
         _fixture.AddClient(builder.Services).AddServiceDiscovery(static options => options.InitialLookupTimeout = Hang.Limit);
 

@@ -71,6 +71,18 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     public static Task<string> GetAsync(WebApplication caller, string url, string client = "") =>
         caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient(client).GetStringAsync(new Uri(url), Cancellation);
 
+    public static async Task<string> OrErrorAsync(Task<string> call)
+    {
+        try
+        {
+            return await call;
+        }
+        catch (HttpRequestException)
+        {
+            return "error";
+        }
+    }
+
     public static async Task<string> AskAsync(WebApplication caller, bool hold = false) =>
         (await caller.Services.GetRequiredService<Names.NamesClient>().AskAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
 

@@ -3,7 +3,9 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
@@ -101,6 +103,58 @@ public sealed class HandlerTests
                 return GetAsync(caller, "https+http://stock/name");
             },
             "a");
+    }
+
+    [Fact]
+    public async Task Primary_handler_that_has_already_sent_a_request_can_be_shared()
+    {
+        await using Fixture fixture = await StartAsync();
+        Backend backend = await fixture.StartBackendAsync("a");
+        using var shared = new SocketsHttpHandler { UseProxy = false };
+        WebApplication caller = await fixture.StartAsync(builder =>
+        {
+            AddDirectory(fixture, builder.Services);
+            builder.Services.AddLogging(static logging => logging.AddFakeLogging());
+            builder.Services.ConfigureHttpClientDefaults(http => http.ConfigurePrimaryHttpMessageHandler(() => shared));
+            builder.Services.AddHttpClient("stock").AddCoordinationServiceDiscovery();
+        });
+        Assert.Equal("a", await GetAsync(caller, $"{backend.Instance.ToUri()}name"));
+
+        Assert.Equal("a", await GetAsync(caller, "http://stock/name", "stock"));
+        Assert.Single(caller.Services.GetFakeLogCollector().GetSnapshot(), static record => record.Id.Id == 3310);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Redirected_request_reports_its_last_address_and_does_not_fail_over(bool withResolver)
+    {
+        await using Fixture fixture = await StartAsync();
+        int deletes = 0;
+        WebApplication instance = await fixture.StartAsync(static _ => { }, app =>
+        {
+            app.MapGet("/page", static (int? number) => number is null ? Results.Redirect("/page?number=1") : Results.Ok());
+            app.MapDelete("/", () => Results.Redirect($"http://gone.test/{Interlocked.Increment(ref deletes)}"));
+        });
+        WebApplication caller = await fixture.StartAsync(builder =>
+        {
+            fixture.ReplaceDns(builder.Services);
+            AddDirectory(fixture, builder.Services);
+            IHttpClientBuilder client = builder.Services.AddHttpClient("").AddCoordinationServiceDiscovery();
+            if (withResolver)
+                client.AddServiceDiscovery().Services.AddServiceDiscovery();
+        });
+        var url = new Uri(instance.Urls.Single());
+        await fixture.RegisterAsync(caller, new ServiceInstance { Name = "stock", Id = "a", Address = url.Host, Port = url.Port });
+        HttpClient http = caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient();
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.DeleteAsync(new Uri("http://stock/"), Cancellation));
+        using HttpResponseMessage redirected = await http.GetAsync(new Uri("http://stock/page"), Cancellation);
+        using HttpResponseMessage direct = await http.GetAsync(new Uri("http://stock/page?number=2"), Cancellation);
+
+        Assert.Equal(1, deletes);
+        Assert.Equal(new Uri(url, "/page?number=1"), redirected.RequestMessage!.RequestUri);
+        Assert.Equal(new Uri("http://stock/page?number=2"), direct.RequestMessage!.RequestUri);
     }
 
     /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so the clock stands still here.</summary>

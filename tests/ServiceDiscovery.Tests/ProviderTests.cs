@@ -69,6 +69,28 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Services_section_is_used_until_an_instance_registers()
+    {
+        WebApplication caller = await StartCallerAsync(static builder => builder.Configuration["Services:stock:http:0"] = "http://set.test:1");
+        Assert.Equal(["http://set.test:1/"], await AddressesAsync(caller, "https+http://stock"));
+
+        await _fixture.RegisterAsync(caller, Plain);
+
+        await ResolvesAsync(caller, "https+http://stock", "http://plain.test:8080/");
+    }
+
+    [Fact]
+    public async Task Container_without_a_configuration_resolves_services()
+    {
+        await using ServiceProvider services = _fixture.AddClient(new ServiceCollection())
+            .AddServiceDiscovery(static options => options.InitialLookupTimeout = Hang.Limit).Services.BuildServiceProvider();
+
+        ServiceEndpointSource source = await services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync("http://stock", Cancellation);
+
+        Assert.Equal("stock:80", Assert.Single(source.Endpoints).ToString());
+    }
+
+    [Fact]
     public async Task Keyed_client_base_path_and_capitals_are_supported()
     {
         WebApplication caller = await _fixture.StartAsync(builder => builder.Services

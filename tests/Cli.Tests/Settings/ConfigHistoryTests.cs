@@ -164,6 +164,56 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
         Assert.DoesNotContain("%2F", (await ConfigAsync("history", "--root", "/shop/config")).Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "/config/Db/Password")]
+    [InlineData("", "/config", "--recursive", "--yes")]
+    [InlineData("/shop", "/shop/config/Db/Password")]
+    public async Task Restricting_a_key_purges_the_revisions_that_expose_its_old_values(string chroot, params string[] target)
+    {
+        string[] server = ["--server", _tool.Server.ConnectionString + chroot];
+        await ConfigAsync(["set", "Db:Password", "hunter2", .. server]);
+        await ConfigAsync(["set", "Db:Password", "hunter3", .. server]);
+        await ConfigAsync(["set", "Vat", "19", .. server]);
+
+        (await _tool.RunAsync(["acl", "set", target[0], "ip:127.0.0.1:cdrwa", .. target[1..]])).Expect(ExitCodes.Success, "Purged 2 revisions");
+
+        Assert.Empty(await FindAsync($"{chroot}/:config-history", "hunter2"u8.ToArray()));
+        await ConfigAsync(["rollback", "2", .. server]);
+    }
+
+    [Theory]
+    [InlineData("set", "Vat", "19")]
+    [InlineData("rm", "Password", "--yes")]
+    public async Task Next_change_purges_old_values_of_a_key_that_another_client_restricted(params string[] change)
+    {
+        Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1"), new(Permissions.Read, "ip", "192.0.2.1")];
+        await _tool.Client.CreateAsync("/config");
+        await _tool.Client.CreateAsync("/config/Password", "hunter2"u8.ToArray(), new() { Acl = acl });
+        await ConfigAsync("set", "Password", "hunter3");
+        await _tool.Client.SetAclAsync("/config/Password", [.. acl, new(Permissions.Read, "ip", "192.0.2.2")]);
+        await ConfigAsync("set", "Vat", "7");
+        Assert.NotEmpty(await FindAsync("/:config-history", "hunter2"u8.ToArray()));
+
+        await _tool.Client.SetAclAsync("/config/Password", acl[..1]);
+
+        (await ConfigAsync(change)).Expect(ExitCodes.Success, "old value of /config/Password");
+        Assert.Empty(await FindAsync("/:config-history", "hunter2"u8.ToArray()));
+        await ConfigAsync("rollback", "1");
+        Assert.Equal("hunter3", (await ConfigAsync("get", "Password")).Output);
+    }
+
+    [Fact]
+    public async Task Exposed_value_that_cannot_be_purged_is_named_in_a_warning()
+    {
+        await ConfigAsync("set", "Password", "hunter2");
+        await ConfigAsync("set", "Password", "hunter3");
+        await _tool.Client.SetAclAsync("/:config-history/%2Fconfig", Acl.ReadOnly);
+
+        CommandResult result = await _tool.RunAsync("acl", "set", "/config/Password", "ip:127.0.0.1:cdrwa");
+
+        result.Expect(ExitCodes.Success, "can still read its old value in /:config-history/%2Fconfig/0000000002");
+    }
+
     /// <summary>Stands in for an instance that has processed every change of one subtree.</summary>
     private async Task ReportAsync(string application, ConfigurationLayout layout, string subtree, string? rejection = null)
     {

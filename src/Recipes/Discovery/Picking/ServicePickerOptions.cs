@@ -75,6 +75,19 @@ public sealed class ServicePickerOptions
     /// </remarks>
     public Action<CircuitBreakerStrategyOptions<HttpResponseMessage>>? ConfigureCircuitBreaker { get; set; }
 
+    /// <summary>
+    /// Gets or sets a value that indicates whether an <see cref="HttpClient"/> with an <c>https+http</c> address also calls instances
+    /// without TLS while others have it. The default is <see langword="true"/>. Set it to <see langword="false"/> to use only the first
+    /// scheme that any instance supports.
+    /// </summary>
+    public bool AllowMixedSchemes { get; set; } = true;
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether an <see cref="HttpClient"/> sends the service's name as the <c>Host</c> header. TLS
+    /// certificates must then name the service instead of the instance's address. The default is <see langword="false"/>.
+    /// </summary>
+    public bool UseServiceNameAsHost { get; set; }
+
     /// <summary>Validates the options and returns them.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The bound is not above 1, or the down time is negative.</exception>
     internal static ServicePickerOptions Checked(ServicePickerOptions options) =>
