@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.ServiceDiscovery;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -18,9 +19,10 @@ public static class CoordinationServiceDiscoveryExtensions
     /// <c>https+http://stock</c> to the registered instances and follow their changes.
     /// </summary>
     /// <remarks>
-    /// Registered instances take precedence over other providers. These callers do not fail over to another instance, so this method also
-    /// changes the default of <see cref="ServiceRegistrationOptions.DrainDelay"/> to 3 seconds. Call it in services that only receive
-    /// calls, too. It includes <c>AddServiceDirectory()</c>, whose options set the base path.
+    /// A name without a registered instance is resolved from the <c>Services</c> configuration section, and then by DNS. These callers
+    /// do not fail over to another instance, so this method also changes the default of
+    /// <see cref="ServiceRegistrationOptions.DrainDelay"/> to 3 seconds. Call it in services that only receive calls, too. It includes
+    /// <c>AddServiceDirectory()</c>, whose options set the base path.
     /// </remarks>
     /// <param name="builder">The builder of the client to use.</param>
     /// <param name="configure">An optional delegate that configures the options.</param>
@@ -43,12 +45,18 @@ public static class CoordinationServiceDiscoveryExtensions
             "InitialLookupTimeout must be zero or positive and less than one day. In configuration, write \"00:00:05\" for 5 s.");
         builder.AddServiceDirectory();
         services.AddPassThroughServiceEndpointProvider();
+
+        // Every host registers a configuration. In a container without one, this provider could not be created.
+        if (services.Any(static service => service.ServiceType == typeof(IConfiguration)))
+            services.AddConfigurationServiceEndpointProvider();
         services.AddKeyedSingleton(name, (provider, _) => NewCatalog(provider, clientKey, name));
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ServiceCatalog>(name));
 
         // Providers and option callbacks run in the order of registration. The first position makes the result independent of that order.
         services.Insert(0, ServiceDescriptor.Singleton<IServiceEndpointProviderFactory>(provider => new EndpointProviderFactory(
-            provider.GetRequiredKeyedService<ServiceCatalog>(name), provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value)));
+            provider.GetRequiredKeyedService<ServiceCatalog>(name),
+            provider.GetRequiredService<IOptionsMonitor<CoordinationDiscoveryOptions>>().Get(name),
+            provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value)));
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ServiceRegistrationOptions>>(
             new ConfigureNamedOptions<ServiceRegistrationOptions>(name: null, static o => o.DrainDelay = DefaultDrainDelay)));
         return builder;

@@ -4,17 +4,17 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Coordination.ServiceDiscovery;
 
-/// <summary>Creates a provider for each address that can name a service. Other addresses never wait for the ensemble.</summary>
-internal sealed class EndpointProviderFactory(ServiceCatalog catalog, ServiceDiscoveryOptions options) : IServiceEndpointProviderFactory
+/// <summary>Creates a provider for each address. Only an address that can name a service waits for the ensemble.</summary>
+internal sealed class EndpointProviderFactory(ServiceCatalog catalog, CoordinationDiscoveryOptions options, ServiceDiscoveryOptions framework)
+    : IServiceEndpointProviderFactory
 {
     private static readonly string[] HttpSchemes = [Uri.UriSchemeHttps, Uri.UriSchemeHttp];
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
-        provider = NamesService(query)
-            ? new Provider(catalog, query, options.ApplyAllowedSchemes(query.IncludedSchemes.Count > 0 ? query.IncludedSchemes : HttpSchemes))
-            : null;
-        return provider is not null;
+        IReadOnlyList<string> schemes = query.IncludedSchemes.Count > 0 ? query.IncludedSchemes : HttpSchemes;
+        provider = new Provider(catalog, query, NamesService(query) ? framework.ApplyAllowedSchemes(schemes) : [], options);
+        return true;
     }
 
     // A registration must not be able to redirect the requests for an ordinary host, such as api.example.com.
@@ -34,23 +34,38 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, ServiceDis
     /// Neither throws for a missing service nor waits for an instance. YARP resolves all its clusters in one pass, so either would keep it
     /// from following the other services.
     /// </summary>
-    private sealed class Provider(ServiceCatalog catalog, ServiceEndpointQuery query, IReadOnlyList<string> schemes) : IServiceEndpointProvider
+    private sealed class Provider(
+        ServiceCatalog catalog, ServiceEndpointQuery query, IReadOnlyList<string> schemes, CoordinationDiscoveryOptions options)
+        : IServiceEndpointProvider, IHostNameFeature
     {
+        public string HostName => query.ServiceName;
+
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
         {
-            if (endpoints.Endpoints.Count > 0)
+            if (schemes.Count == 0 || endpoints.Endpoints.Count > 0)
+            {
+                endpoints.AddChangeToken(catalog.Changed);
                 return;
+            }
+
+            IReadOnlyList<ServiceInstance> all = await catalog.GetInstancesAsync(query.ServiceName, endpoints.AddChangeToken, cancellationToken);
+            ServiceInstance[] instances = [.. all.Where(static instance => instance.AcceptsCalls())];
+            IReadOnlyList<string> used = options.AllowMixedSchemes
+                ? schemes
+                : [.. schemes.Where(scheme => instances.Any(instance => instance.FindEndpoint(scheme, query.EndpointName) is not null)).Take(1)];
 
             // A process that crashed and restarted on the same port is registered twice until its old session expires.
             HashSet<Uri> added = [];
-            foreach (ServiceInstance instance in await catalog.GetInstancesAsync(query.ServiceName, endpoints.AddChangeToken, cancellationToken))
+            foreach (ServiceInstance instance in instances)
             {
-                Uri? uri = schemes.Select(scheme => instance.FindEndpoint(scheme, query.EndpointName)).FirstOrDefault(static u => u is not null);
-                if (uri is null || !instance.AcceptsCalls() || !added.Add(uri))
+                Uri? uri = used.Select(scheme => instance.FindEndpoint(scheme, query.EndpointName)).FirstOrDefault(static u => u is not null);
+                if (uri is null || !added.Add(uri))
                     continue;
 
                 var endpoint = ServiceEndpoint.Create(new UriEndPoint(uri));
                 endpoint.Features.Set<IServiceEndpointProvider>(this);
+                if (options.UseServiceNameAsHost)
+                    endpoint.Features.Set<IHostNameFeature>(this);
                 endpoint.Features.Set(instance);
                 endpoints.Endpoints.Add(endpoint);
             }

@@ -12,6 +12,8 @@ namespace Coordination.ServiceDiscovery;
 /// </summary>
 internal sealed class ServiceCatalog : IHostedService, IDisposable
 {
+    private const int ChangesPerRelease = 32;
+
     private readonly IServiceDirectory _directory;
     private readonly WatchSettings _settings;
     private readonly Lock _gate = new();
@@ -19,6 +21,7 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     private readonly Dictionary<string, ServiceWatch> _watches = new(StringComparer.OrdinalIgnoreCase);
     private readonly Lazy<LiveQuery> _query;
     private ChangeSignal _changed = new();
+    private int _instanceChanges;
     private bool _isDisposed;
 
     public ServiceCatalog(ICoordinationClient client, IServiceDirectory directory, WatchSettings settings)
@@ -27,6 +30,13 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         _settings = settings;
         _query = new(() => LiveQuery.Start(settings.BasePath, settings, () => client.ObserveChildren((ZnodePath)settings.BasePath), Update));
     }
+
+    /// <summary>Gets a token that signals when the names change, and after every <see cref="ChangesPerRelease"/> changes of instances.</summary>
+    /// <remarks>
+    /// On each reload, YARP's resolver registers a callback for every cluster, and only a signal of that cluster's token releases it. The
+    /// result for every address includes this token, so callbacks cannot accumulate on a cluster that never changes.
+    /// </remarks>
+    public IChangeToken Changed => Volatile.Read(ref _changed);
 
     /// <summary>Returns the instances of a service, including those that accept no calls.</summary>
     /// <param name="name">The name of the service, in any case.</param>
@@ -39,9 +49,9 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         ServiceWatch? watch;
         lock (_gate)
         {
-            addChangeToken(_changed);
+            addChangeToken(Changed);
             if (!_watches.TryGetValue(name, out watch) && !_isDisposed && _names.TryGetValue(name, out string? service))
-                _watches.Add(service, watch = new(_directory, service, _settings));
+                _watches.Add(service, watch = new(_directory, service, _settings, CountChange));
         }
 
         if (watch is null)
@@ -94,12 +104,20 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
             obsolete = [.. _watches.Values.Where(IsObsolete)];
             foreach (ServiceWatch watch in obsolete)
                 _watches.Remove(watch.Service);
-            _changed.Raise();
-            _changed = new();
+            Signal();
         }
 
         Array.ForEach(obsolete, static watch => watch.Dispose());
     }
+
+    // A watch calls this under its own lock, so it must not take the catalog's.
+    private void CountChange()
+    {
+        if (Interlocked.Increment(ref _instanceChanges) % ChangesPerRelease == 0)
+            Signal();
+    }
+
+    private void Signal() => Interlocked.Exchange(ref _changed, new()).Raise();
 
     // A watch that still has instances is either about to lose them or bridging an outage. The next change of the names removes it.
     private bool IsObsolete(ServiceWatch watch) =>

@@ -11,6 +11,7 @@ internal sealed class ServiceWatch : IDisposable
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
+    private readonly Action? _onChanged;
     private readonly ITimer _recovery;
     private readonly LiveQuery _query;
     private IReadOnlyList<ServiceInstance> _latest = [];
@@ -18,9 +19,10 @@ internal sealed class ServiceWatch : IDisposable
     private ChangeSignal _changed = new();
     private bool _isRecovering;
 
-    public ServiceWatch(IServiceDirectory directory, string service, WatchSettings settings)
+    public ServiceWatch(IServiceDirectory directory, string service, WatchSettings settings, Action? onChanged = null)
     {
         Service = service;
+        _onChanged = onChanged;
         _recovery = settings.Time.CreateTimer(_ => EndRecovery(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _query = LiveQuery.Start($"{settings.BasePath.TrimEnd('/')}/{service}", settings, () => directory.Observe(service), Update);
     }
@@ -70,5 +72,6 @@ internal sealed class ServiceWatch : IDisposable
         _published = _latest;
         _changed.Raise();
         _changed = new();
+        _onChanged?.Invoke();
     }
 }
