@@ -93,6 +93,11 @@ internal static partial class RecipeLog
         "Another handle of this client already maintains {Path}. Waiting until that handle is disposed.")]
     public static partial void PathKept(this ILogger logger, ZnodePath path);
 
+    [LoggerMessage(3310, LogLevel.Warning,
+        "HTTP client '{Client}' shares a SocketsHttpHandler that is already in use and has no ConnectTimeout. Set one when you create the "
+        + "handler, so that requests to an unresponsive machine fail over.")]
+    public static partial void ConnectTimeoutMissing(this ILogger logger, string? client);
+
     [LoggerMessage(3305, LogLevel.Error,
         "Cannot register service {Service}. The application keeps running, but callers cannot discover it.")]
     public static partial void RegistrationImpossible(this ILogger logger, string service, Exception exception);

@@ -10,15 +10,21 @@ internal static class HandlerPipeline
     // Without a limit, a request to a machine that has lost power waits for minutes.
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
+    private static readonly Lock PrimaryGate = new();
+
     public static void Adjust(HttpMessageHandlerBuilder handlers)
     {
         if (handlers.PrimaryHandler is SocketsHttpHandler sockets)
         {
-            if (sockets.ConnectTimeout == Timeout.InfiniteTimeSpan)
-                sockets.ConnectTimeout = ConnectTimeout;
+            // Clients that share the handler can be created at the same time.
+            lock (PrimaryGate)
+            {
+                if (!TryLimitConnecting(sockets))
+                    handlers.Services.RecipesLog().ConnectTimeoutMissing(handlers.Name);
 
-            // Otherwise a gRPC channel looks up the service's name in DNS and connects before any handler sees the request.
-            sockets.Properties["__GrpcLoadBalancingDisabled"] = true;
+                // Otherwise a gRPC channel looks up the service's name in DNS and connects before any handler sees the request.
+                sockets.Properties["__GrpcLoadBalancingDisabled"] = true;
+            }
         }
 
         // The resolver of Microsoft.Extensions.ServiceDiscovery turns https+http into https, so it must run after the service is resolved.
@@ -35,6 +41,23 @@ internal static class HandlerPipeline
         {
             foreach (ServiceDiscoveryHandler handler in own)
                 handler.ConfiguredServices = handlers.Services.GetService<IConfiguration>()?.GetSection("Services");
+        }
+
+        chain.Add(new RedirectObserver());
+    }
+
+    private static bool TryLimitConnecting(SocketsHttpHandler sockets)
+    {
+        try
+        {
+            if (sockets.ConnectTimeout == Timeout.InfiniteTimeSpan)
+                sockets.ConnectTimeout = ConnectTimeout;
+            return true;
+        }
+        catch (InvalidOperationException)
+        {
+            // The handler is shared and has already sent a request. No property reveals that.
+            return false;
         }
     }
 

@@ -30,6 +30,19 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
     /// <summary>Returns whether an instance has a valid endpoint for one of the schemes.</summary>
     public bool Fits(ServiceInstance instance) => EndpointOf(instance) is not null;
 
+    /// <summary>Keeps only the instances that support the first scheme for which any instance accepts calls.</summary>
+    public ServiceSnapshot WithOneScheme(ServiceSnapshot snapshot)
+    {
+        foreach (string scheme in Schemes)
+        {
+            LogicalAddress single = this with { Schemes = [scheme] };
+            if (snapshot.Instances.Any(instance => instance.AcceptsCalls() && single.Fits(instance)))
+                return snapshot with { Instances = [.. snapshot.Instances.Where(single.Fits)] };
+        }
+
+        return snapshot;
+    }
+
     /// <summary>Returns the URI of the request <paramref name="wanted"/> at an instance for which <see cref="Fits"/> is true.</summary>
     public Uri At(ServiceInstance instance, Uri wanted) => new(EndpointOf(instance)!.AbsoluteUri.TrimEnd('/') + wanted.PathAndQuery);
 

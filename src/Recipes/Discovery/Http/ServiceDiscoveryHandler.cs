@@ -24,17 +24,21 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
 
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);
         HttpMethod method = request.Method;
+        bool setsHost = router.UsesServiceNameAsHost && request.Headers.Host is null;
         for (int attempt = 1; ; attempt++)
         {
             using ServicePicker.Call call = await router.BeginCallAsync(address, key, cancellationToken);
             Uri instance = request.RequestUri = address.At(call.Instance, wanted);
+            RedirectObserver.Reset(request);
+            if (setsHost)
+                request.Headers.Host = address.Service;
             try
             {
                 // The last attempt bypasses the circuit breaker, which must never fail a request.
                 if (call.IsLastResort || attempt == MostAttempts)
-                    return await base.SendAsync(request, cancellationToken);
+                    return RedirectObserver.KeepTarget(await base.SendAsync(request, cancellationToken));
                 if (await router.BreakerOf(call).TrySendAsync(() => base.SendAsync(request, cancellationToken), cancellationToken) is { } response)
-                    return response;
+                    return RedirectObserver.KeepTarget(response);
             }
             catch (Exception e) when (request.Method == method && IsAt(request, instance) && WasNeverSent(e, cancellationToken))
             {
@@ -47,6 +51,8 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             {
                 // Outer handlers may send the same request again.
                 request.RequestUri = wanted;
+                if (setsHost)
+                    request.Headers.Host = null;
             }
         }
     }
@@ -58,7 +64,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
 
     // Ignores the query, because inner handlers may add to it.
     private static bool IsAt(HttpRequestMessage request, Uri instance) =>
-        request.RequestUri?.GetLeftPart(UriPartial.Path) == instance.GetLeftPart(UriPartial.Path);
+        (RedirectObserver.TargetOf(request) ?? request.RequestUri)?.GetLeftPart(UriPartial.Path) == instance.GetLeftPart(UriPartial.Path);
 
     private static bool WasNeverSent(Exception exception, CancellationToken cancellationToken) => exception switch
     {

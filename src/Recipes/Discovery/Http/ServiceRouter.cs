@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 
@@ -19,6 +20,8 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
     private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
+
+    public bool UsesServiceNameAsHost => options.UseServiceNameAsHost;
 
     /// <summary>Picks an instance that supports the address. If there is none, waits briefly for one.</summary>
     /// <exception cref="HttpRequestException">No instance is available. If the cause is an outage, it is the inner exception.</exception>
@@ -73,7 +76,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     /// <summary>Returns the picker for the instances of a service that support one of the address's schemes.</summary>
     public ServicePicker PickerOf(string service, LogicalAddress address) => _pickers.GetOrAdd(
         (service, address.Host, string.Join('+', address.Schemes)),
-        _ => new(() => new(directory.Observe(service), options, time, token => directory.GetServicesAsync(token).AsTask(), address.Fits))).Value;
+        _ => new(() => new(Observe(service, address), options, time, token => directory.GetServicesAsync(token).AsTask(), address.Fits))).Value;
 
     /// <summary>Returns the circuit breaker of a call's instance. The breaker lives as long as the instance is registered.</summary>
     public InstanceBreaker BreakerOf(ServicePicker.Call call) =>
@@ -89,6 +92,11 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         ? $"{TimeoutText.After(Patience)} waiting for an instance of service '{address.Host}' with an "
             + $"{string.Join(" or ", address.Schemes)} port. Check that the service is registered (names are case-insensitive)."
         : $"Cannot look up service '{address.Service}' because no coordination server is reachable. {outage.Message}";
+
+    private IObservable<ServiceSnapshot> Observe(string service, LogicalAddress address) =>
+        options.AllowMixedSchemes || address.Schemes.Length == 1
+            ? directory.Observe(service)
+            : directory.Observe(service).Select(address.WithOneScheme);
 
     /// <summary>Looks up the registered spelling of a service name, because the host of a URI is always lowercase.</summary>
     private async Task<NameLookup> FindNameAsync((string Host, string Schemes) target)
