@@ -30,7 +30,8 @@ public sealed class CoordinationDashboardOptions
     /// <summary>Gets or sets the path at which the configuration page opens. The default is <c>/config</c>.</summary>
     public string ConfigurationPath { get; set; } = "/config";
 
-    /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
+    /// <summary>Gets or sets the path under which every service is listed. The default is <c>/services</c>.</summary>
+    /// <remarks>A limited search finds services elsewhere in the tree.</remarks>
     public string ServicesPath { get; set; } = "/services";
 
     /// <summary>Gets the paths at and under which a lock is shown as an election. The list initially contains <c>/leaders</c>.</summary>

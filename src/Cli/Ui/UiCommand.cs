@@ -25,7 +25,7 @@ internal sealed class UiCommand : CliCommand
 
     private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow creating, editing and deleting znodes." };
     private readonly Option<string> _configuration = PathOption("--config-path", "The path at which the configuration page opens.", "/config");
-    private readonly Option<string> _services = PathOption("--services-path", "The parent path of all services.", "/services");
+    private readonly Option<string> _services = PathOption("--services-path", "A path to scan completely for services.", "/services");
 
     private readonly Option<string[]> _elections = new("--election-path")
     {

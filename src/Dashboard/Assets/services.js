@@ -8,21 +8,24 @@ export const services = ({ path }) => ({
     heading: () => path
         ? title(text(path), 'The instances of this service.')
         : title('Services', 'The registered instances that callers can choose from.', filter('Filter services')),
-    render: ({ scan, root, list }) => [
+    render: ({ scan, root, searchStopped, list }) => [
         summary(list.total, path ? 'instance' : 'service', scan),
-        list.total === 0 && scan.isComplete
-            && empty('No services found', 'A service appears here while it has an instance under ', h('code', null, text(root)), '.'),
+        searchStopped && h('p', { class: 'muted', key: 'stopped' },
+            'The tree is too large to search completely. Services outside ', h('code', null, text(root)), ' may be missing.'),
+        list.total === 0 && scan.isComplete && empty('No services found', 'A service appears here while it has a registered instance.'),
         path
             ? list.total > 0 && h('div', { class: 'card', key: 'instances' }, instances(list.items))
-            : h('div', { class: 'stack', key: 'services' }, list.items.map(service)),
+            : h('div', { class: 'stack', key: 'services' }, list.items.map(item => service(item, root))),
         pager(list),
     ],
 });
 
-function service(item) {
+function service(item, root) {
+    const place = item.path !== `${root}/${item.name}` && muted(text(item.path));
     const tone = item.available === item.total ? 'good' : item.available > 0 ? 'warn' : 'bad';
     return h('section', { class: 'card', key: item.path },
-        h('header', null, h('h2', null, text(item.name)), badge(`${number(item.available)} of ${number(item.total)} available`, tone)),
+        h('header', null, h('h2', null, text(item.name)), place,
+            badge(`${number(item.available)} of ${number(item.total)} available`, tone)),
         instances(item.instances),
         item.total > item.instances.length
             && h('p', null, h('a', { href: link('services', { path: item.path }) }, `Show all ${number(item.total)} instances`)));

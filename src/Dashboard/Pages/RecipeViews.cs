@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
@@ -18,6 +19,7 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
     private readonly ZnodePath _servicesPath = options.ServicesPath;
     private readonly IdleCache<Scan<LockDescription>> _queues = new(work, capacity: 1);
     private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, capacity: 1);
+    private readonly IdleCache<Scan<ServiceDescription>> _otherServices = new(work, capacity: 1);
 
     public async Task<JsonObject?> QueuesAsync(ViewRequest request, bool elections, CancellationToken cancellationToken)
     {
@@ -33,13 +35,31 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
 
     public async Task<JsonObject?> ServicesAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        if (await ConfirmedAsync(_services.GetOrAdd(_servicesPath, ScanServices), cancellationToken) is not { } scan)
+        if (await Task.WhenAll(
+            ConfirmedAsync(_services.GetOrAdd(_servicesPath, ScanServices), cancellationToken),
+            _otherServices.GetOrAdd(ZnodePath.Root, SearchServices).GetAsync(cancellationToken)) is not [{ } main, var search])
+        {
             return null;
+        }
 
+        // The search also visits the services path, so the counts overlap.
+        ScanState<ServiceDescription> scan = search is null ? main with { IsComplete = false } : main with
+        {
+            Items = main.Items.Union(search.Items),
+            Visited = Math.Max(main.Visited, search.Visited),
+            Skipped = Math.Max(main.Skipped, search.Skipped),
+            IsComplete = main.IsComplete && search.IsComplete,
+        };
         JsonObject list = request.Path is { } path
             ? request.PageOf([.. scan.Items.Where(service => service.Path == path).SelectMany(static service => service.Instances)]).ToJson(Describe)
             : request.PageOf([.. scan.Items.Where(service => request.Matches(service.Name))]).ToJson(Describe);
-        return new() { ["scan"] = ViewJson.Progress(scan), ["root"] = _servicesPath.Value, ["list"] = list };
+        return new()
+        {
+            ["scan"] = ViewJson.Progress(scan),
+            ["root"] = _servicesPath.Value,
+            ["searchStopped"] = search?.IsTruncated == true,
+            ["list"] = list,
+        };
     }
 
     private static bool Matches(ViewRequest request, LockDescription queue) =>
@@ -88,6 +108,9 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         ["since"] = entry.Since.ToUnixTimeMilliseconds(),
     };
 
+    private static RecipeIndex<ServiceDescription> NewServiceIndex() =>
+        new(static report => report.Services, static (a, b) => a.Path.CompareTo(b.Path));
+
     /// <summary>A server that hangs sends no events. The round trip makes the view age, so that viewers see that it is stale.</summary>
     private async Task<ScanState<T>?> ConfirmedAsync<T>(Scan<T> scan, CancellationToken cancellationToken)
     {
@@ -106,9 +129,17 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         return new RecipeScan<LockDescription>(reader, ZnodePath.Root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
     }
 
-    private Scan<ServiceDescription> ScanServices(CancellationToken idle)
-    {
-        var index = new RecipeIndex<ServiceDescription>(static report => report.Services, static (a, b) => a.Path.CompareTo(b.Path));
-        return new RecipeScan<ServiceDescription>(reader, _servicesPath, index, static _ => true, MaxInstanceBytes).Start(work, idle);
-    }
+    private Scan<ServiceDescription> ScanServices(CancellationToken idle) =>
+        new RecipeScan<ServiceDescription>(reader, _servicesPath, NewServiceIndex(), static _ => true, MaxInstanceBytes).Start(work, idle);
+
+    private Scan<ServiceDescription> SearchServices(CancellationToken idle) =>
+        new RecipeScan<ServiceDescription>(reader, ZnodePath.Root, NewServiceIndex(), MayBeOtherInstance, MaxInstanceBytes)
+        {
+            Limit = options.ServiceSearchLimit,
+        }.Start(work, idle);
+
+    /// <summary>Keeps the search from reading every value in the tree. Without its data, only a znode of a lock or an election is relevant.</summary>
+    private bool MayBeOtherInstance(Znode znode) => !znode.Path.IsAtOrBelow(_servicesPath)
+        && (znode.Path.Value.Contains("/services/", StringComparison.Ordinal)
+            || ((znode.Stat == default || znode.Stat.EphemeralOwner != 0) && !RecipeInspector.IsRelevant(znode)));
 }

@@ -23,6 +23,10 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
 
     private int _visited;
     private int _skipped;
+    private bool _reachedLimit;
+
+    /// <summary>The most znodes that one pass visits.</summary>
+    public int Limit { get; init; } = int.MaxValue;
 
     protected override async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -63,7 +67,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         // The walk finds what exists. Reading the known znodes again finds what was deleted without an event.
         await RefreshAsync([.. index.Znodes.Select(static znode => znode.Path)], cancellationToken);
         index.IsTruncated &= index.IsFull;
-        var walk = new TreeWalk(reader, root);
+        var walk = new TreeWalk(reader, root, Limit);
         await foreach (List<Znode> batch in walk.RunAsync(cancellationToken))
         {
             await StoreAsync(batch, cancellationToken);
@@ -76,7 +80,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
 
         await RefreshAsync([.. _postponed], cancellationToken);
         _postponed.Clear();
-        (_visited, _skipped) = (walk.Visited, walk.Skipped);
+        (_visited, _skipped, _reachedLimit) = (walk.Visited, walk.Skipped, walk.IsTruncated);
         Publish(isComplete: true, unfinished: null);
 
         // Servers send no events for ACL changes, or for znodes that the client may not read.
@@ -138,5 +142,5 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     }
 
     private void Publish(bool isComplete, ZnodePath? unfinished) =>
-        Publish(new(index.Describe(unfinished), _visited, _skipped, isComplete, index.IsTruncated));
+        Publish(new(index.Describe(unfinished), _visited, _skipped, isComplete, index.IsTruncated || _reachedLimit));
 }

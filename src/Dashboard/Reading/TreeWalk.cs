@@ -5,16 +5,20 @@ using Coordination.Protocol;
 namespace Coordination.Dashboard;
 
 /// <summary>One pass over the metadata of a subtree. Small families come first, so a huge one does not delay the rest of the tree.</summary>
-internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root)
+internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = int.MaxValue)
 {
     private const int NamesPerRound = 1024;
 
     private readonly PriorityQueue<ZnodePath, int> _parents = new();
+    private int _remaining = limit - 1;
 
     public int Visited { get; private set; }
 
     /// <summary>The number of znodes that could not be read or listed.</summary>
     public int Skipped { get; private set; }
+
+    /// <summary>Whether the walk ended because the next family would have exceeded the limit of visited znodes.</summary>
+    public bool IsTruncated { get; private set; }
 
     /// <summary>The parent whose children may continue in the next batch.</summary>
     public ZnodePath? Unfinished { get; private set; }
@@ -23,13 +27,14 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root)
     public async IAsyncEnumerable<List<Znode>> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         yield return await VisitAsync([root], cancellationToken);
-        while (_parents.Count > 0)
+        while (_parents.TryPeek(out _, out int fewest) && fewest <= _remaining)
         {
             List<(ZnodePath Parent, Task<IReadOnlyList<string>?> Names)> round = [];
             for (int names = 0; round.Count < ZnodeReader.BatchSize && _parents.TryPeek(out ZnodePath parent, out int children); names += children)
             {
-                if (round.Count > 0 && names + children > NamesPerRound)
+                if ((round.Count > 0 && names + children > NamesPerRound) || children > _remaining)
                     break;
+                _remaining -= children;
                 round.Add((_parents.Dequeue(), reader.ListAsync(parent, children, cancellationToken)));
             }
 
@@ -44,6 +49,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root)
         }
 
         Unfinished = null;
+        IsTruncated = _parents.Count > 0;
     }
 
     /// <summary>Another server may hold a name that this client does not accept in a path.</summary>
