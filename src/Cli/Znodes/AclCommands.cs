@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -49,6 +50,7 @@ internal sealed class AclSetCommand : CliCommand
     public override string Remarks => """
         The permissions are c (create children), d (delete children), r (read), w (write) and a (change the ACL).
         The entry auth::cdrwa grants them all to the identities that you are connected with.
+        If a configuration key loses a reader, the revisions that still show its old values to that reader are purged.
         """;
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
@@ -72,6 +74,8 @@ internal sealed class AclSetCommand : CliCommand
                 progress.Done = changed += existed ? 1 : 0;
         }
 
+        foreach (string warning in await ConfigurationWriter.PurgeExposedHistoryAsync(client, root, cancellationToken))
+            call.Output.Warning(warning);
         call.Output.Result(new { Path = root, Changed = changed });
         return ExitCodes.Success;
 

@@ -157,10 +157,18 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
     /// <summary>Deletes all but the newest revisions, oldest first.</summary>
     /// <returns>The number of revisions that were deleted.</returns>
-    public async Task<int> TrimAsync(ZnodePath directory, int keep, CancellationToken cancellationToken)
+    public Task<int> TrimAsync(ZnodePath directory, int keep, CancellationToken cancellationToken) =>
+        DeleteAsync(directory, names => names.SkipLast(keep), cancellationToken);
+
+    /// <summary>Deletes a revision and all earlier ones, oldest first.</summary>
+    /// <returns>The number of revisions that were deleted.</returns>
+    public Task<int> TrimThroughAsync(ZnodePath revision, CancellationToken cancellationToken) =>
+        DeleteAsync(revision.Parent, names => names.Where(name => string.CompareOrdinal(name, revision.Name) <= 0), cancellationToken);
+
+    private async Task<int> DeleteAsync(ZnodePath directory, Func<IEnumerable<string>, IEnumerable<string>> select, CancellationToken cancellationToken)
     {
         int deleted = 0;
-        foreach (string name in (await NamesAsync(directory, cancellationToken)).Order(StringComparer.Ordinal).SkipLast(keep))
+        foreach (string name in select((await NamesAsync(directory, cancellationToken)).Order(StringComparer.Ordinal)))
         {
             ZnodePath revision = directory / name;
             IZnodeTransaction transaction = client.BeginTransaction();

@@ -81,6 +81,10 @@ public static class ConfigurationLocator
             : new() { Root = recorded.Root.Value, Layout = await DetectLayoutAsync(client, recorded.Root, cancellationToken) };
     }
 
+    /// <summary>Lists the histories of the roots at, above and under a path.</summary>
+    internal static async Task<IEnumerable<Entry>> FindHistoriesAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken) =>
+        (await ListAsync(client, RolloutPaths.History, path, cancellationToken)).Where(entry => entry.Root.IsAtOrBelow(path) || path.IsAtOrBelow(entry.Root));
+
     private static CoordinationConfigurationSource Spring(ZnodePath root, string? context) =>
         new() { Root = root.Value, Layout = ConfigurationLayout.SpringCloud, ApplicationName = context };
 
@@ -130,5 +134,5 @@ public static class ConfigurationLocator
         }
     }
 
-    private sealed record Entry(ZnodePath Root, ZnodePath Directory);
+    internal sealed record Entry(ZnodePath Root, ZnodePath Directory);
 }

@@ -23,6 +23,14 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     public async Task<ConfigurationCommit> CommitAsync(string? message, CancellationToken cancellationToken)
     {
+        ConfigurationCommit commit = await StoreAsync(message, cancellationToken);
+        return await TryPurgeExposedAsync(commit, cancellationToken) is { } exposure
+            ? new(plan, commit.Replaced) { Revision = commit.Revision, Warning = $"{exposure} {commit.Warning}".TrimEnd() }
+            : commit;
+    }
+
+    private async Task<ConfigurationCommit> StoreAsync(string? message, CancellationToken cancellationToken)
+    {
         var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
         if (commit.Replaced.Count == 0)
             return commit;
@@ -177,6 +185,23 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                         e);
                 }
             }
+        }
+    }
+
+    private async Task<string?> TryPurgeExposedAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
+    {
+        // A znode can lose a reader only if an ACL was set, or if another client created the znode again.
+        StoredConfiguration before = plan.Before;
+        if (before.Head.Stat is null || !(before.Znodes.Values.Any(static znode => znode.Stat.Aversion > 0) || before.Head.HasGap(before)))
+            return null;
+
+        try
+        {
+            return await new HistoryExposure(client, _root, before.Head.Path).PurgeAsync(commit.Replaced, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            return $"The check for exposed old values in the history of {_root} was canceled.";
         }
     }
 

@@ -218,6 +218,27 @@ public sealed class ConfigurationWriter
         return deleted;
     }
 
+    /// <summary>Deletes the revisions whose old values have a reader that their znode no longer has, and all earlier revisions.</summary>
+    /// <remarks>Call this method after you restrict an ACL. Otherwise, the revisions remain until the next change by a writer.</remarks>
+    /// <param name="client">The client.</param>
+    /// <param name="path">The znode or subtree whose ACL changed. The histories of the roots at, above and under it are checked.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>A warning for each history that was purged, or that could not be checked or purged.</returns>
+    public static async Task<IReadOnlyList<string>> PurgeExposedHistoryAsync(
+        ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        await CallerContext.Leave();
+        List<string> warnings = [];
+        foreach ((ZnodePath root, ZnodePath directory) in await ConfigurationLocator.FindHistoriesAsync(client, path, cancellationToken))
+        {
+            if (await new HistoryExposure(client, root, directory).PurgeAsync(replaced: null, cancellationToken) is { } warning)
+                warnings.Add(warning);
+        }
+
+        return warnings;
+    }
+
     internal static Task BackOffAsync(int attempt, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(10 * attempt)), TimeProvider.System, cancellationToken);
 
