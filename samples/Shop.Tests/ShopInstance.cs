@@ -1,9 +1,11 @@
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Reactive.Threading.Tasks;
+using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 
@@ -33,6 +35,8 @@ internal sealed class ShopInstance : WebApplicationFactory<Program>
     {
         if (_connectionString is not null)
             builder.UseSetting("ConnectionStrings:Coordination", _connectionString);
+        builder.ConfigureServices(static services =>
+            services.PostConfigureAll<ServiceRegistrationOptions>(static options => options.DrainDelay = TimeSpan.Zero));
         builder.ConfigureLogging(logging => logging.ClearProviders().AddProvider(new FakeLoggerProvider(_log)));
     }
 }

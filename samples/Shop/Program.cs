@@ -10,9 +10,9 @@ builder.AddCoordination()
     .AddLiveOptions<Prices>("Prices")
     .AddElectedService<PriceAnnouncer>("/leaders/prices")
     .AddServiceRegistration("shop")
-    .AddServiceDirectory()
+    .AddServiceDiscovery()
     .AddHealthCheck();
-builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("http://shop")).AddCoordinationServiceDiscovery();
+builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("http://shop")).AddServiceDiscovery();
 
 // In development, the sample runs its own server unless one is configured. Instances with a server each would not share their locks.
 string? servers = builder.Configuration.GetConnectionString("Coordination") ?? builder.Configuration["Coordination:ConnectionString"];

@@ -1,5 +1,5 @@
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
-builder.AddCoordinationClient("zk").AddServiceDiscovery();
+builder.AddCoordinationClient("zk").AddServiceDiscovery(options => options.AllowMixedSchemes = false);
 builder.Services.AddReverseProxy()
     .LoadFromConfig(builder.Configuration.GetSection("ReverseProxy"))
     .AddServiceDiscoveryDestinationResolver();
