@@ -30,7 +30,8 @@ public sealed class CoordinationDashboardOptions
     /// <summary>Gets or sets the path at which the configuration page opens. The default is <c>/config</c>.</summary>
     public string ConfigurationPath { get; set; } = "/config";
 
-    /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
+    /// <summary>Gets or sets the path under which every service is listed. The default is <c>/services</c>.</summary>
+    /// <remarks>A limited search finds services elsewhere in the tree.</remarks>
     public string ServicesPath { get; set; } = "/services";
 
     /// <summary>Gets the paths at and under which a lock is shown as an election. The list initially contains <c>/leaders</c>.</summary>
@@ -48,6 +49,9 @@ public sealed class CoordinationDashboardOptions
 
     /// <summary>How long scans and cached reads outlive the last request for them.</summary>
     internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>The most znodes that the search for services outside <see cref="ServicesPath"/> visits in one pass.</summary>
+    internal int ServiceSearchLimit { get; set; } = 100_000;
 
     internal string? Violation() => (
         from path in (string[])[ConfigurationPath, ServicesPath, .. ElectionPaths]
