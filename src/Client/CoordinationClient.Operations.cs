@@ -120,7 +120,7 @@ public sealed partial class CoordinationClient
         _loop.Authenticate(entry);
         try
         {
-            await entry.Acceptance.WaitAsync(_options.OperationTimeout, Time.Timeouts, cancellationToken);
+            await Time.WaitAsync(entry.Acceptance, _options.OperationTimeout, cancellationToken);
         }
         catch (TimeoutException e)
         {

@@ -96,7 +96,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         await OpenAsync(cancellationToken);
         try
         {
-            return await _loop.Publisher.WhenConnected.WaitAsync(_options.ConnectTimeout, Time.Timeouts, cancellationToken);
+            return await Time.WaitAsync(_loop.Publisher.WhenConnected, _options.ConnectTimeout, cancellationToken);
         }
         catch (TimeoutException e)
         {

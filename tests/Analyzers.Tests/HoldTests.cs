@@ -1,11 +1,12 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>COORD001 and COORD003.</summary>
+/// <summary>COORD001, COORD003 and COORD006.</summary>
 public sealed class HoldTests
 {
     [Theory]
     [InlineData("await mutex.AcquireAsync();", "mutex.AcquireAsync()")]
     [InlineData("_ = await mutex.AcquireAsync();", "mutex.AcquireAsync()")]
+    [InlineData("await mutex.AcquireAsync(CancellationToken.None);", "mutex.AcquireAsync(CancellationToken.None)")]
     [InlineData("await mutex.AcquireAsync().ConfigureAwait(false);", "mutex.AcquireAsync()")]
     [InlineData("var hold = await mutex.AcquireAsync(); Console.WriteLine(hold.FencingToken);", "mutex.AcquireAsync()")]
     [InlineData("if (await mutex.TryAcquireAsync() is null) return null;", "mutex.TryAcquireAsync()")]
@@ -37,6 +38,7 @@ public sealed class HoldTests
     [InlineData("var hold = await mutex.AcquireAsync(); var list = new List<object> { hold };")]
     [InlineData("Func<Task> attempt = async () => await mutex.AcquireAsync(); await attempt();")]
     [InlineData("await mutex.Received(1).AcquireAsync();")]
+    [InlineData("await mutex.Received(1).AcquireAsync(CancellationToken.None);")]
     [InlineData("await foreach (var term in latch.TermsAsync()) Console.WriteLine(term.FencingToken);")]
     [InlineData("await mutex.InspectAsync();")]
     [InlineData("await using var own = client.CreateLeaderLatch(\"/a\"); var term = await own.WaitForLeadershipAsync(); await Other(term.FencingToken);")]
@@ -60,6 +62,7 @@ public sealed class HoldTests
     [Theory]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Task.Delay(1, hold.HandleLostToken);")]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Other(hold.FencingToken);")]
+    [InlineData("await using var hold = await mutex.AcquireAsync(); using var work = hold.CreateLinkedTokenSource(); await Other(work.Token);")]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await client.BeginTransaction().GuardedBy(hold).CommitAsync();")]
     [InlineData("await using var lease = await semaphore.AcquireAsync(); await client.BeginTransaction().GuardedBy(lease).CommitAsync();")]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Other(hold);")]
@@ -68,4 +71,12 @@ public sealed class HoldTests
     [InlineData("var hold = await mutex.AcquireAsync(); hold.Dispose(); await Other();")]
     [InlineData("await using var run = await job.TryBeginAsync(); if (run is not null) await run.CompleteAsync();")]
     public async Task Work_that_can_detect_a_lost_handle_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+
+    [Theory]
+    [InlineData("CancellationTokenSource.CreateLinkedTokenSource(hold.HandleLostToken)")]
+    [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken)")]
+    [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken, hold.ReleaseRequestedToken)")]
+    public async Task A_source_that_is_linked_through_the_thread_pool_is_reported(string link) => Assert.Equal(
+        ["COORD006 hold.HandleLostToken"],
+        await Snippet.ReportsAsync($"await using var hold = await mutex.AcquireAsync(); using var work = {link};"));
 }
