@@ -72,6 +72,32 @@ public sealed class EmbeddedHostTests : IDisposable
         await AssertNothingIsLeftAsync();
     }
 
+    [Fact]
+    public async Task A_lock_before_the_host_starts_starts_the_server_that_the_host_then_uses()
+    {
+        using IHost host = BuildHost(serverFirst: true, concurrently: false);
+        var client = host.Services.GetRequiredService<ICoordinationClient>();
+
+        IDistributedLockHandle handle = await client.CreateLock("/locks/migration").AcquireAsync().AsTask().WaitAsync(Hang.Limit);
+        await host.StartAsync();
+
+        Assert.True(await handle.ConfirmAsync());
+        await handle.DisposeAsync();
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_disposed_server_is_not_started_by_a_late_call()
+    {
+        using IHost host = BuildHost(serverFirst: true, concurrently: false);
+        var endpoint = host.Services.GetRequiredService<Protocol.ICoordinationEndpoint>();
+        await ((IAsyncDisposable)endpoint).DisposeAsync();
+
+        endpoint.EnsureStarted();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => endpoint.Ready);
+    }
+
     private static async Task UseAsync(IServiceProvider services)
     {
         var client = services.GetRequiredService<ICoordinationClient>();

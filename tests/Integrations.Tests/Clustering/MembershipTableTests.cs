@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text;
 using Coordination.Client;
@@ -150,6 +151,32 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
         Assert.Equal(Start.AddHours(2), after.Members[0].Item1.IAmAliveTime);
         Assert.True(await _table.UpdateRowAsync(Entry(1, heartbeatHours: 3), after.Members[0].Item2, after.Version.Next()));
         Assert.Equal(Start.AddHours(3), (await _table.ReadAllAsync()).Members[0].Item1.IAmAliveTime);
+    }
+
+    [Fact]
+    [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "The call only configures the substitute.")]
+    public async Task An_update_keeps_a_newer_heartbeat_that_is_written_while_it_runs()
+    {
+        await InsertAsync(Entry(1));
+        MembershipTableData before = await _table.ReadAllAsync();
+        int reads = 0;
+        ICoordinationClient client = Substitute.For<ICoordinationClient>();
+        client.BeginTransaction().Returns(_ => _client.BeginTransaction());
+        client.TryGetAsync(default).ReturnsForAnyArgs(call => ReadThenBeatAsync(call.Arg<ZnodePath>()));
+
+        Assert.True(await Resolve<IMembershipTable>(client)
+            .UpdateRowAsync(Entry(1, SiloStatus.Stopping, heartbeatHours: 1), before.Members[0].Item2, before.Version.Next()));
+
+        MembershipEntry stored = (await _table.ReadAllAsync()).Members[0].Item1;
+        Assert.Equal((SiloStatus.Stopping, Start.AddHours(2)), (stored.Status, stored.IAmAliveTime));
+
+        async ValueTask<Znode?> ReadThenBeatAsync(ZnodePath path)
+        {
+            Znode? read = await _client.TryGetAsync(path);
+            if (++reads == 1)
+                await _table.UpdateIAmAliveAsync(Entry(1, heartbeatHours: 2));
+            return read;
+        }
     }
 
     [Fact]

@@ -44,6 +44,17 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 
     [Fact]
+    public async Task Free_leases_are_granted_while_another_client_holds_the_entry_lock()
+    {
+        await using IDistributedLockHandle slow = await _two.CreateLock($"{Path}/locks").AcquireAsync();
+
+        await using IDistributedSemaphoreLeases two = await _one.CreateSemaphore(Path, 3).AcquireAsync(2).AsTask().WaitAsync(Hang.Limit);
+
+        Assert.True(await two.ConfirmAsync());
+        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 1);
+    }
+
+    [Fact]
     public async Task A_waiter_is_notified_of_how_many_leases_must_be_released_first()
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1).AcquireAsync();

@@ -1,0 +1,134 @@
+using Coordination.Client;
+using Coordination.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A semaphore grants free leases in parallel, and keeps enough of them for the earlier waiters.</summary>
+public sealed class ParallelSemaphoreTests : IAsyncDisposable
+{
+    private const string Path = "/locks/parallel";
+    private const string Entry = Path + "/locks";
+
+    private readonly FakeWorld _world = new();
+    private readonly TaskCompletionSource _resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _paused;
+
+    public ValueTask DisposeAsync() => _world.DisposeAsync();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(50)]
+    public async Task Fifty_callers_create_their_leases_in_the_same_round_trip(int clients)
+    {
+        FakeClient[] all = [.. Enumerable.Range(0, clients).Select(_ => PausingClient())];
+
+        Task<IDistributedSemaphoreHandle>[] callers =
+            [.. Enumerable.Range(0, 50).Select(i => all[i % clients].CreateSemaphore(Path, 99).AcquireAsync().AsTask())];
+
+        await UntilPausedAsync(50);
+        _resume.SetResult();
+        await Task.WhenAll(callers).WaitAsync(Hang.Limit);
+        await RecipeWorld.UntilChildrenAsync(all[0], Path + "/leases", 50);
+        await RecipeWorld.UntilChildrenAsync(all[0], Entry, 0);
+    }
+
+    [Fact]
+    public async Task Released_leases_go_in_parallel_to_the_longest_waiters_of_several_clients()
+    {
+        FakeClient holder = _world.NewClient();
+        IDistributedSemaphoreLeases held = await holder.CreateSemaphore(Path, 4).AcquireAsync(4);
+        List<Task<IDistributedSemaphoreHandle>> waiters = [];
+        for (int i = 0; i < 7; i++)
+        {
+            await RecipeWorld.UntilChildrenAsync(holder, Entry, i);
+            waiters.Add(PausingClient().CreateSemaphore(Path, 4).AcquireAsync().AsTask());
+        }
+
+        await held.DisposeAsync();
+
+        await UntilPausedAsync(4);
+        _resume.SetResult();
+        IDistributedSemaphoreHandle[] first = await Task.WhenAll(waiters.Take(4)).WaitAsync(Hang.Limit);
+        Assert.DoesNotContain(waiters.Skip(4), static waiter => waiter.IsCompleted);
+        await Task.WhenAll(first.Select(static lease => lease.DisposeAsync().AsTask()));
+        await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
+    }
+
+    [Fact]
+    public async Task A_later_caller_gets_only_the_leases_that_an_earlier_one_does_not_need()
+    {
+        FakeClient client = _world.NewClient();
+        IDistributedSemaphoreLeases held = await _world.NewClient().CreateSemaphore(Path, 4).AcquireAsync(4);
+        await RecipeWorld.UntilChildrenAsync(client, Entry, 0);
+        Task<IDistributedSemaphoreLeases> three = PausingClient().CreateSemaphore(Path, 4).AcquireAsync(3).AsTask();
+        await UntilPausedAsync(1);
+        Task<IDistributedSemaphoreHandle> second = client.CreateSemaphore(Path, 4).AcquireAsync().AsTask();
+        await RecipeWorld.UntilChildrenAsync(client, Entry, 2);
+        Task<IDistributedSemaphoreHandle> third = client.CreateSemaphore(Path, 4).AcquireAsync().AsTask();
+        await RecipeWorld.UntilChildrenAsync(client, Entry, 3);
+
+        await held.DisposeAsync();
+
+        await second.WaitAsync(Hang.Limit);
+        _resume.SetResult();
+        IDistributedSemaphoreLeases leases = await three.WaitAsync(Hang.Limit);
+        Assert.False(third.IsCompleted);
+        await leases.DisposeAsync();
+        await third.WaitAsync(Hang.Limit);
+    }
+
+    [Fact]
+    public async Task A_waiter_that_loses_the_race_for_a_free_lease_keeps_its_position_and_no_lease()
+    {
+        FakeClient other = _world.NewClient();
+        await other.CreateLock(Entry).AcquireAsync();
+        Task<IDistributedSemaphoreHandle> waiting = PausingClient().CreateSemaphore(Path, 2).AcquireAsync().AsTask();
+        await UntilPausedAsync(1);
+        IReadOnlyList<string> queue = await RecipeWorld.ChildrenAsync(other, Entry);
+        IDistributedSemaphoreLeases? held = await other.CreateSemaphore(Path, 2).TryAcquireAsync(2);
+        int changes = (await other.ExistsAsync(Path + "/leases"))!.Value.Cversion;
+
+        _resume.SetResult();
+
+        await RecipeWorld.UntilAsync(
+            async () => await other.ExistsAsync(Path + "/leases") is { NumChildren: 2 } stat && stat.Cversion > changes, "the lease is deleted");
+        Assert.Equal(queue, await RecipeWorld.ChildrenAsync(other, Entry));
+        await held!.DisposeAsync();
+        await waiting.WaitAsync(Hang.Limit);
+    }
+
+    [Fact]
+    public async Task A_long_queue_causes_linear_traffic()
+    {
+        const int Waiters = 400;
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedSemaphoreLeases held = await log.Other.CreateSemaphore(Path, 4).AcquireAsync(4);
+        await RecipeWorld.UntilChildrenAsync(log.Other, Entry, 0);
+        Task[] waiters = [.. Enumerable.Range(0, Waiters).Select(async _ =>
+            await (await log.Client.CreateSemaphore(Path, 4).AcquireAsync()).DisposeAsync())];
+        await RecipeWorld.UntilChildrenAsync(log.Other, Entry, Waiters);
+
+        await held.DisposeAsync();
+        await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
+
+        // With a listing per waiter, each of them would receive about 12,000 bytes more.
+        Assert.InRange(log.ResponseBytes / Waiters, 1, 5000);
+    }
+
+    /// <summary>Creates a client that does not create a lease until the test resumes it.</summary>
+    private FakeClient PausingClient()
+    {
+        FakeClient client = _world.NewClient();
+        client.Before = (step, path, _) =>
+        {
+            if (step != "create" || !path.Name.EndsWith("lease-", StringComparison.Ordinal))
+                return Task.CompletedTask;
+            Interlocked.Increment(ref _paused);
+            return _resume.Task;
+        };
+        return client;
+    }
+
+    private Task UntilPausedAsync(int count) =>
+        RecipeWorld.UntilAsync(() => Task.FromResult(Volatile.Read(ref _paused) == count), $"{count} leases are being created");
+}
