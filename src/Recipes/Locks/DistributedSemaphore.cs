@@ -1,9 +1,10 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Waiters queue at an ordinary lock, the entry lock (<c>door</c>), so that only one at a time watches the leases. The layout is that of
+/// Waiters queue at an ordinary lock, the entry lock (<c>door</c>), so that only one at a time has a waiting lease. The layout is that of
 /// Curator's InterProcessSemaphoreV2: <c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c> and
 /// <c>&lt;path&gt;/leases/_c_&lt;uuid&gt;-lease-&lt;seq&gt;</c>.
 /// </summary>
@@ -13,12 +14,16 @@ namespace Coordination.Recipes;
 /// because that lock is held.
 /// <para>A caller that needs several leases holds the entry lock until it has them all. Only one waiter at a time has a partial set, so
 /// waiters cannot deadlock. Curator releases the entry lock after each lease, so two of its callers can.</para>
+/// <para>If enough leases are free for a waiter and all those ahead of it, the waiter makes such an attempt and keeps its position in case
+/// the attempt fails. Only the entry lock's holder may wait with a lease: Curator counts waiting leases, and would wait for a later one
+/// that waits for Curator's.</para>
 /// </remarks>
 internal sealed class DistributedSemaphore : IDistributedSemaphore
 {
     private readonly RecipeContext _context;
     private readonly ZnodePath _path;
-    private readonly HoldRequest _door;
+    private readonly ContenderIdentity _identity;
+    private readonly HoldPolicy _policy;
     private readonly HoldRequest _leases;
 
     public DistributedSemaphore(RecipeContext context, string name, ZnodePath path, int maxCount, LockOptions options)
@@ -28,12 +33,12 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         _path = path;
         Name = name;
         MaxCount = maxCount;
-        ContenderIdentity identity = options.ToIdentity();
-        ZnodePath? kept = options.TemporaryParentsOf(path);
-        var door = new ContenderQueue(context, path / "locks", QueueRules.Mutex()) { TemporaryParentsUnder = kept };
-        var leases = new ContenderQueue(context, path / "leases", QueueRules.Leases(maxCount)) { TemporaryParentsUnder = kept };
-        _door = new(context, door, RecipeNames.SemaphoreDoor, identity, options.Policy);
-        _leases = new(context, leases, RecipeNames.Semaphore, identity, options.Policy);
+        (_identity, _policy) = (options.ToIdentity(), options.Policy);
+        var leases = new ContenderQueue(context, path / "leases", QueueRules.Leases(maxCount))
+        {
+            TemporaryParentsUnder = options.TemporaryParentsOf(path),
+        };
+        _leases = new(context, leases, RecipeNames.Semaphore, _identity, _policy);
     }
 
     public string Name { get; }
@@ -78,7 +83,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     {
         await CallerContext.Leave();
         IReadOnlyList<ContenderView> leases = await _leases.Queue.Inspector.InspectAsync(cancellationToken);
-        IReadOnlyList<ContenderView> door = await _door.Queue.Inspector.InspectAsync(cancellationToken);
+        IReadOnlyList<ContenderView> door = await Door(1).Inspector.InspectAsync(cancellationToken);
 
         // A caller that holds the entry lock and has a waiting lease counts as one contender, not two.
         bool ready = leases.Any(static lease => !lease.Holds);
@@ -89,6 +94,12 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
 
     private string Text(int count) =>
         $"{(count == 1 ? "a lease" : $"{count} leases")} of the semaphore {LockTimeout.Describe(Name, _path)}";
+
+    private ContenderQueue Door(int count) => new(_context, _path / "locks", QueueRules.Mutex())
+    {
+        TemporaryParentsUnder = _leases.Queue.TemporaryParentsUnder,
+        NamePrefix = LeaseAdmission.NamePrefix(count),
+    };
 
     private void Check(int count)
     {
@@ -123,7 +134,9 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         IProgress<int>? positionAtDoor = position is null ? null : new PositionAtDoor(position);
         for (bool mayReturn = false; ; mayReturn = true)
         {
-            Hold? door = await _door.RunAsync(acquisition, limit, positionAtDoor, mayReturn, cancellationToken);
+            (Hold? door, Hold[]? leases) = await QueueAsync(acquisition, count, limit, positionAtDoor, mayReturn, cancellationToken);
+            if (leases is not null)
+                return leases;
 
             // The timeout has elapsed, but the entry lock's holder may have crashed while leases are free.
             if (door is null)
@@ -144,6 +157,52 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
                 // Release in the background, because the timeout may have elapsed and the client may be disconnected.
                 _ = door.ReleaseAsync();
             }
+        }
+    }
+
+    /// <summary>Waits at the entry lock until the caller holds either that lock or its leases, or the timeout elapses.</summary>
+    private async Task<(Hold? Door, Hold[]? Leases)> QueueAsync(
+        Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)
+    {
+        using var granted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Hold[]? leases = null;
+        Hold? door = null;
+        var request = new HoldRequest(_context, Door(count), RecipeNames.SemaphoreDoor, _identity, _policy)
+        {
+            WhileWaiting = count < MaxCount ? TryEarlyAsync : null,
+        };
+        try
+        {
+            door = await request.RunAsync(acquisition, limit, position, mayReturn, granted.Token);
+        }
+        catch (Exception) when (leases is not null)
+        {
+            // The caller has its leases, and its znode at the entry lock is being deleted.
+        }
+
+        if (leases is null)
+            return (door, null);
+        _ = door?.ReleaseAsync();
+        return (null, leases);
+
+        async Task TryEarlyAsync(Contender waiter, CancellationToken waitEnded)
+        {
+            try
+            {
+                // An attempt continues when the wait ends, because the caller would otherwise have to create the same leases again.
+                while (leases is null && await LeaseAdmission.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
+                {
+                    leases = await WaitLimit.RunAsync(
+                        _context, _path, TimeSpan.Zero, (now, token) => GatherAsync(acquisition, count, now, null, token), cancellationToken);
+                }
+            }
+            catch (CoordinationException e)
+            {
+                _context.Logger.WaitInterrupted(_path, e);
+            }
+
+            if (leases is not null)
+                _ = granted.CancelAsync();
         }
     }
 

@@ -12,8 +12,6 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 {
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
-    private readonly ZnodePath _unnumbered = path / kind.BaseName;
-
     /// <summary>Creates a queue whose contenders are of the first kind in the rules.</summary>
     public ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules)
         : this(context, path, rules, rules.Kinds[0])
@@ -25,6 +23,9 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 
     /// <summary>The path under which the client deletes the empty parents that it created. Null leaves them to the server.</summary>
     public ZnodePath? TemporaryParentsUnder { get; init; }
+
+    /// <summary>Text that new contenders have before their base name. Other clients ignore it.</summary>
+    public string NamePrefix { get; init; } = "";
 
     /// <summary>Whether names have no UUID, so that they can be reused.</summary>
     public bool BareNames => rules.BareNames;
@@ -60,9 +61,10 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                 SurviveLostReply = !BareNames,
                 ListSiblings = waiter?.ListsOnEntry ?? true,
             };
+            ZnodePath unnumbered = Path / (NamePrefix + Kind.BaseName);
             Znode znode = BareNames
-                ? await new BareContenders(context).CreateAsync(_unnumbered, data, options, cancellationToken)
-                : await context.Client.CreateAsync(_unnumbered, data, options, cancellationToken);
+                ? await new BareContenders(context).CreateAsync(unnumbered, data, options, cancellationToken)
+                : await context.Client.CreateAsync(unnumbered, data, options, cancellationToken);
 
             bool numbered = ContenderName.TryGetSequence(znode.Path.Name, Kind.BaseName, out int sequence);
             contender = new(znode.Path, sequence, znode.Stat.Czxid, znode.Stat.EphemeralOwner, data) { Waiter = waiter };

@@ -13,6 +13,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
     public ContenderQueue Queue { get; } = queue;
 
+    /// <summary>Work that runs while a contender may have to wait. When the wait ends, its token is canceled and it is awaited.</summary>
+    public Func<Contender, CancellationToken, Task>? WhileWaiting { get; init; }
+
     /// <summary>Runs the attempt with its own metrics and span.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
@@ -88,9 +91,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             Hold? hold = null;
             try
             {
-                Turn turn = await (position is null
+                Turn turn = await (position is null && (WhileWaiting is null || arrival.Look is { Place.Ahead: 0 })
                     ? Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken)
-                    : WaitTellingPositionAsync(arrival, limit, acquisition, position, cancellationToken));
+                    : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
                 if (turn == Turn.First)
                     hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept);
                 if (hold is not null || turn == Turn.Behind)
@@ -107,11 +110,13 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    private async Task<Turn> WaitTellingPositionAsync(
-        QueueArrival arrival, WaitLimit limit, Acquisition acquisition, IProgress<int> position, CancellationToken cancellationToken)
+    private async Task<Turn> WaitWithSideWorkAsync(
+        QueueArrival arrival, WaitLimit limit, Acquisition acquisition, IProgress<int>? position, CancellationToken cancellationToken)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task following = FollowPositionAsync(arrival.Contender, position, over.Token);
+        Task following = Task.WhenAll(
+            position is null ? Task.CompletedTask : FollowPositionAsync(arrival.Contender, position, over.Token),
+            WhileWaiting?.Invoke(arrival.Contender, over.Token) ?? Task.CompletedTask);
         try
         {
             return await Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken);

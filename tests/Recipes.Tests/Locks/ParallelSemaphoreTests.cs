@@ -91,7 +91,8 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
         _resume.SetResult();
 
         await RecipeWorld.UntilAsync(
-            async () => await other.ExistsAsync(Path + "/leases") is { NumChildren: 2 } stat && stat.Cversion > changes, "the lease is deleted");
+            async () => await other.GetChildrenAsync(Path + "/leases") is { Names.Count: 2 } leases && leases.Stat.Cversion > changes,
+            "the lease is deleted");
         Assert.Equal(queue, await RecipeWorld.ChildrenAsync(other, Entry));
         await held!.DisposeAsync();
         await waiting.WaitAsync(Hang.Limit);

@@ -1,0 +1,174 @@
+using System.Globalization;
+using System.Reactive.Disposables;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Notifies a client's waiters at a semaphore's entry lock when enough leases are free for them and for every waiter ahead of them. The
+/// waiters share its reads and its one watch.
+/// </summary>
+/// <remarks>
+/// This class only decides when a waiter tries early. The position of a lease decides whether it is held, and the entry lock guarantees
+/// progress, so a stale or failed read here costs only time.
+/// </remarks>
+internal sealed class LeaseAdmission
+{
+    // A read of one znode costs about as much as this many names in a listing.
+    private const int NamesPerRead = 8;
+    private const string CountSuffix = "x-";
+
+    private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission>> OfClients = [];
+
+    private readonly ICoordinationClient _client;
+    private readonly ZnodePath _door;
+    private readonly ZnodePath _leases;
+    private readonly int _maxCount;
+    private readonly Channel<bool> _signal = SignalChannel.Create();
+
+    // The client's entry in OfClients is the lock for the waiters.
+    private readonly object _gate;
+    private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
+
+    // The last listing of the entry lock, without the znodes found absent since. No znode can join it ahead of a waiter.
+    private LinkedList<string> _queue = new();
+    private volatile bool _isBlocked;
+
+    private LeaseAdmission(ICoordinationClient client, ZnodePath path, int maxCount, object gate) =>
+        (_client, _door, _leases, _maxCount, _gate) = (client, path / "locks", path / "leases", maxCount, gate);
+
+    /// <summary>Returns the text before <c>lock-</c> that tells other waiters how many leases a waiter needs.</summary>
+    public static string NamePrefix(int count) => count == 1 ? "" : count.ToString(CultureInfo.InvariantCulture) + CountSuffix;
+
+    /// <summary>Waits until the waiter whose znode at the entry lock has the given name may try to acquire its leases.</summary>
+    /// <returns>False if the wait was canceled.</returns>
+    public static async Task<bool> WaitAsync(
+        ICoordinationClient client, ZnodePath path, int maxCount, string name, CancellationToken cancellationToken)
+    {
+        var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Dictionary<(ZnodePath, int), LeaseAdmission> all = OfClients.GetOrCreateValue(client);
+        LeaseAdmission? admission;
+        bool isNew;
+        lock (all)
+        {
+            isNew = !all.TryGetValue((path, maxCount), out admission);
+            all[(path, maxCount)] = admission ??= new(client, path, maxCount, all);
+            admission._waiters.Add(name, admitted);
+        }
+
+        admission.Signal();
+        if (isNew)
+            _ = admission.RunAsync();
+        await using (cancellationToken.UnsafeRegister(static source => ((TaskCompletionSource)source!).TrySetResult(), admitted))
+            await admitted.Task;
+
+        lock (all)
+        {
+            admission._waiters.Remove(name);
+            if (admission._waiters.Count == 0 && all.Remove((path, maxCount)))
+                admission._signal.Writer.Complete();
+        }
+
+        // An admitted waiter is about to create a lease, which the watch reports.
+        if (cancellationToken.IsCancellationRequested)
+            admission.Signal();
+        return !cancellationToken.IsCancellationRequested;
+    }
+
+    /// <summary>Waiters of Curator and of earlier releases have no prefix and count as one.</summary>
+    private static int CountOf(string name)
+    {
+        ReadOnlySpan<char> head = name.AsSpan(0, Math.Max(0, name.LastIndexOf(CountSuffix + "lock-", StringComparison.Ordinal)));
+        return int.TryParse(head[(head.LastIndexOf('-') + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out int count) ? count : 1;
+    }
+
+    private void Signal()
+    {
+        if (!_isBlocked)
+            _signal.Writer.TryWrite(true);
+    }
+
+    private void Observed(bool isBlocked)
+    {
+        _isBlocked = isBlocked;
+        Signal();
+    }
+
+    private async Task RunAsync()
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        using var watch = new SerialDisposable();
+        ZnodePath watched = ZnodePath.Root;
+        while (await _signal.Reader.WaitToReadAsync() && _signal.Reader.TryRead(out _) && !_signal.Reader.Completion.IsCompleted)
+        {
+            try
+            {
+                await AdmitAsync();
+
+                // Only clients near the front watch the leases, so that a release does not wake every client.
+                if (FirstWaiter() is not { } first)
+                    continue;
+                ZnodePath next = first < _maxCount ? _leases : _door / _queue.ElementAt(first - _maxCount);
+                if (next != watched)
+                    watch.Disposable = Watch(watched = next);
+            }
+            catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
+            {
+                // The waiters' own requests at the entry lock report or retry the failure.
+            }
+        }
+    }
+
+    /// <summary>A single free lease does not matter here, because it belongs to the holder of the entry lock.</summary>
+    private IDisposable Watch(ZnodePath path) => path == _leases
+        ? _client.ObserveChildren(path).Subscribe(view => Observed(view.Current?.Names.Count >= _maxCount - 1), _ => _isBlocked = false)
+        : _client.Observe(path).Subscribe(view => Observed(view.Current is not null), _ => _isBlocked = false);
+
+    private async Task AdmitAsync()
+    {
+        // The queue is read first. A waiter that acquires its lease between the two reads is then counted twice, and never missed.
+        Task refreshing = RefreshQueueAsync();
+        Task<IReadOnlyList<string>> leases = _client.NamesAsync(_leases, CancellationToken.None).AsTask();
+        await Task.WhenAll(refreshing, leases);
+        long free = _maxCount - (await leases).Count;
+        lock (_gate)
+        {
+            foreach (string name in _queue.TakeWhile(name => (free -= CountOf(name)) >= 0))
+                _waiters.GetValueOrDefault(name)?.TrySetResult();
+        }
+    }
+
+    /// <summary>Lists a short queue. In a long one, reads only the znodes at the front, so that the total work stays linear.</summary>
+    private async Task RefreshQueueAsync()
+    {
+        if (FirstWaiter() is not { } first || (first + (long)_maxCount) * NamesPerRead > _queue.Count)
+        {
+            var listing = new QueueSnapshot(await _client.NamesAsync(_door, CancellationToken.None), QueueRules.Mutex());
+            _queue = new(listing.InOrder().Select(static entry => entry.Name));
+            return;
+        }
+
+        string[] front = [.. _queue.Take(first + _maxCount)];
+        ZnodeStat?[] stats = await Task.WhenAll(front.Select(name => _client.ExistsAsync(_door / name).AsTask()));
+        foreach (string name in front.Where((_, i) => stats[i] is null))
+            _queue.Remove(name);
+    }
+
+    /// <summary>Returns the position of the client's first waiter that is not admitted yet, or null if the queue has none.</summary>
+    private int? FirstWaiter()
+    {
+        lock (_gate)
+        {
+            foreach ((int index, string name) in _queue.Index())
+            {
+                if (_waiters.GetValueOrDefault(name) is { Task.IsCompleted: false })
+                    return index;
+            }
+
+            return null;
+        }
+    }
+}
