@@ -19,34 +19,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     public async ValueTask<CounterResult> AddAsync(long delta, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        Addition? doubtful = null;
-        while (true)
-        {
-            Addition? addition = null;
-            try
-            {
-                Znode? znode = await context.Client.TryGetAsync(path, cancellationToken);
-                long before = Read(znode);
-                addition = new(znode, before, checked(before + delta));
-                if (doubtful is not null && !addition.HasSameBasisAs(doubtful))
-                {
-                    if (addition.MayShow(doubtful))
-                        return doubtful.Result(CounterOutcome.Unknown);
-                    doubtful = null;
-                }
-
-                if (await TryWriteAsync(znode, Write(addition.After), cancellationToken))
-                    return addition.Result(CounterOutcome.Applied);
-            }
-            catch (OutcomeUnknownException) when (addition is not null)
-            {
-                doubtful ??= addition;
-            }
-            catch (Exception e) when (doubtful is not null && e is CoordinationException or OverflowException)
-            {
-                return doubtful!.Result(CounterOutcome.Unknown);
-            }
-        }
+        return await UpdateQueue.RunAsync(context.Client, path, queue => AddInTurnAsync(queue, delta, cancellationToken), cancellationToken);
     }
 
     public async ValueTask SetAsync(long value, CancellationToken cancellationToken = default)
@@ -62,8 +35,44 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             }
             catch (ZnodeNotFoundException)
             {
-                if (await TryWriteAsync(znode: null, data, cancellationToken))
+                if (await TryWriteAsync(znode: null, data, cancellationToken) is not null)
                     return;
+            }
+        }
+    }
+
+    private async Task<CounterResult> AddInTurnAsync(UpdateQueue queue, long delta, CancellationToken cancellationToken)
+    {
+        Addition? doubtful = null;
+        while (true)
+        {
+            Addition? addition = null;
+            try
+            {
+                Znode? znode = await queue.ReadAsync(cancellationToken);
+                long before = Read(znode);
+                addition = new(znode, before, checked(before + delta));
+                if (doubtful is not null && !addition.HasSameBasisAs(doubtful))
+                {
+                    if (addition.MayShow(doubtful))
+                        return doubtful.Result(CounterOutcome.Unknown);
+                    doubtful = null;
+                }
+
+                ReadOnlyMemory<byte> data = Write(addition.After);
+                if (await TryWriteAsync(znode, data, cancellationToken) is { } stat)
+                {
+                    queue.Wrote(data, stat);
+                    return addition.Result(CounterOutcome.Applied);
+                }
+            }
+            catch (OutcomeUnknownException) when (addition is not null)
+            {
+                doubtful ??= addition;
+            }
+            catch (Exception e) when (doubtful is not null && e is CoordinationException or OverflowException)
+            {
+                return doubtful!.Result(CounterOutcome.Unknown);
             }
         }
     }
@@ -72,18 +81,17 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
 
     private ReadOnlyMemory<byte> Write(long value) => layout == CounterLayout.Int32 ? Narrow.Write(checked((int)value)) : Wide.Write(value);
 
-    private async ValueTask<bool> TryWriteAsync(Znode? znode, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    private async ValueTask<ZnodeStat?> TryWriteAsync(Znode? znode, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         try
         {
-            if (znode is not null)
-                return await context.Client.TrySetAsync(path, data, znode.Stat.Version, cancellationToken) is not null;
-            await context.Client.CreateAsync(path, data, WithParents, cancellationToken);
-            return true;
+            return znode is null
+                ? (await context.Client.CreateAsync(path, data, WithParents, cancellationToken)).Stat
+                : await context.Client.TrySetAsync(path, data, znode.Stat.Version, cancellationToken);
         }
         catch (Exception e) when (e is ZnodeExistsException or ZnodeNotFoundException)
         {
-            return false;
+            return null;
         }
     }
 

@@ -66,24 +66,9 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     {
         ArgumentNullException.ThrowIfNull(expected);
         await CallerContext.Leave();
-        if (IsOutdated(expected))
-            return null;
-
-        ReadOnlyMemory<byte> data = _format.Write(value);
-        try
-        {
-            if (!expected.IsWritten)
-                return Written(value, (await _context.Client.CreateAsync(Path, data, WithParents, cancellationToken)).Stat);
-            if (expected.Version == AnyVersion)
-                throw new InvalidOperationException(
-                    $"Cannot compare-and-set {Path} because its version is -1, which matches any version. Call SetAsync once first.");
-            ZnodeStat? written = await _context.Client.TrySetAsync(Path, data, expected.Version, cancellationToken);
-            return written is { } stat ? Written(value, stat) : null;
-        }
-        catch (Exception e) when (e is ZnodeExistsException or ZnodeNotFoundException)
-        {
-            return null;
-        }
+        return !IsOutdated(expected) && await TryWriteAsync(expected, _format.Write(value), cancellationToken) is { } stat
+            ? Written(value, stat)
+            : null;
     }
 
     public async ValueTask<Versioned<T>> SetAsync(T value, CancellationToken cancellationToken = default)
@@ -116,12 +101,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     {
         ArgumentNullException.ThrowIfNull(change);
         await CallerContext.Leave();
-        while (true)
-        {
-            Versioned<T> read = await GetAsync(cancellationToken);
-            if (await TrySetAsync(read, change(read.Value), cancellationToken) is { } written)
-                return written;
-        }
+        return await UpdateQueue.RunAsync(_context.Client, Path, queue => UpdateInTurnAsync(queue, change, cancellationToken), cancellationToken);
     }
 
     public ValueTask DisposeAsync()
@@ -130,6 +110,38 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         _disposed.OnNext(true);
         _disposed.OnCompleted();
         return ValueTask.CompletedTask;
+    }
+
+    private async Task<Versioned<T>> UpdateInTurnAsync(UpdateQueue queue, Func<T, T> change, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Versioned<T> read = ToValue(await queue.ReadAsync(cancellationToken), Freshness.Live);
+            T value = change(read.Value);
+            ReadOnlyMemory<byte> data = _format.Write(value);
+            if (!IsOutdated(read) && await TryWriteAsync(read, data, cancellationToken) is { } stat)
+            {
+                queue.Wrote(data, stat);
+                return Written(value, stat);
+            }
+        }
+    }
+
+    private async Task<ZnodeStat?> TryWriteAsync(Versioned<T> expected, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (!expected.IsWritten)
+                return (await _context.Client.CreateAsync(Path, data, WithParents, cancellationToken)).Stat;
+            if (expected.Version == AnyVersion)
+                throw new InvalidOperationException(
+                    $"Cannot compare-and-set {Path} because its version is -1, which matches any version. Call SetAsync once first.");
+            return await _context.Client.TrySetAsync(Path, data, expected.Version, cancellationToken);
+        }
+        catch (Exception e) when (e is ZnodeExistsException or ZnodeNotFoundException)
+        {
+            return null;
+        }
     }
 
     private Versioned<T> ToValue(Znode? znode, Freshness freshness) => znode is null

@@ -225,6 +225,12 @@ public sealed class ConfigurationWriter
         Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)
     {
         await CallerContext.Leave();
+        return await UpdateQueue.RunAsync(_client, Root, _ => UpdateInTurnAsync(plan, message, cancellationToken), cancellationToken);
+    }
+
+    private async Task<ConfigurationCommit> UpdateInTurnAsync(
+        Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)
+    {
         for (int attempt = 1; ; attempt++)
         {
             ConfigurationPlan next = plan(await ReadAsync(cancellationToken));

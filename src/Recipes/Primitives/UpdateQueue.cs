@@ -1,0 +1,102 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Runs one client's optimistic updates of one path one at a time, in call order. Run concurrently, all but one would conflict in every
+/// round. A queue exists only while it has callers.
+/// </summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "No wait handle is created.")]
+internal sealed class UpdateQueue
+{
+    // A client that never read would always write before another client that has to read first.
+    private const int MaxSkippedReads = 3;
+
+    private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<ZnodePath, UpdateQueue>> OfClients = [];
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly ICoordinationClient _client;
+    private readonly ZnodePath _path;
+    private int _callers;
+    private long _arrivals;
+    private long _arrivalsAtLastUpdate;
+    private (ConnectionUnavailableException Error, long Arrivals)? _outage;
+    private Znode? _written;
+    private int _skippedReads;
+
+    private UpdateQueue(ICoordinationClient client, ZnodePath path) => (_client, _path) = (client, path);
+
+    /// <summary>Runs an update after the client's earlier updates of the path have ended.</summary>
+    /// <exception cref="ConnectionUnavailableException">This update, or one that it waited for, could not reach a server.</exception>
+    public static async Task<T> RunAsync<T>(
+        ICoordinationClient client, ZnodePath path, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
+    {
+        Dictionary<ZnodePath, UpdateQueue> all = OfClients.GetOrCreateValue(client);
+        UpdateQueue? queue;
+        long arrival;
+        lock (all)
+        {
+            if (!all.TryGetValue(path, out queue))
+                all.Add(path, queue = new(client, path));
+            queue._callers++;
+            arrival = Interlocked.Increment(ref queue._arrivals);
+        }
+
+        try
+        {
+            return await queue.RunInTurnAsync(arrival, update, cancellationToken);
+        }
+        finally
+        {
+            lock (all)
+            {
+                if (--queue._callers == 0)
+                    all.Remove(path);
+            }
+        }
+    }
+
+    /// <summary>Returns the znode that the previous update wrote, or reads it. A second call always reads.</summary>
+    public ValueTask<Znode?> ReadAsync(CancellationToken cancellationToken)
+    {
+        Znode? written = _skippedReads < MaxSkippedReads ? _written : null;
+        _written = null;
+        _skippedReads = written is null ? 0 : _skippedReads + 1;
+        return written is null ? _client.TryGetAsync(_path, cancellationToken) : new(written);
+    }
+
+    /// <summary>Keeps the result of a successful write for the next update. The data is copied, because the caller may own it.</summary>
+    public void Wrote(ReadOnlyMemory<byte> data, ZnodeStat stat) => _written = new(_path, data.ToArray(), stat);
+
+    private async Task<T> RunInTurnAsync<T>(long arrival, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            // Otherwise the callers would wait for the operation timeout one after another.
+            if (_outage is { } outage && arrival <= outage.Arrivals)
+                throw new ConnectionUnavailableException(outage.Error.Message, _path, outage.Error);
+
+            // A write that began before this call may be older than a state that the caller has already seen.
+            if (arrival > _arrivalsAtLastUpdate)
+                _written = null;
+            _arrivalsAtLastUpdate = Interlocked.Read(ref _arrivals);
+            try
+            {
+                return await update(this);
+            }
+            catch (ConnectionUnavailableException e)
+            {
+                _outage = (e, Interlocked.Read(ref _arrivals));
+                throw;
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+}
