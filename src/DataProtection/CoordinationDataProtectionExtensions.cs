@@ -2,8 +2,10 @@ using Coordination.Client;
 using Coordination.DataProtection;
 using Coordination.Protocol;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -31,7 +33,29 @@ public static class CoordinationDataProtectionExtensions
             options.XmlRepository = new ZnodeXmlRepository(
                 key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key),
                 keys,
-                (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.DataProtection")));
+                LoggerOf(services)));
+        ReloadForUnknownKeys(builder.Services);
         return builder;
     }
+
+    /// <summary>Wraps ASP.NET Core's key ring provider. An application's own provider or repository is left alone.</summary>
+    private static void ReloadForUnknownKeys(IServiceCollection collection)
+    {
+        ServiceDescriptor registered = collection.Last(static service => !service.IsKeyedService && service.ServiceType == typeof(IKeyRingProvider));
+        if (registered.ImplementationType?.Assembly != typeof(IKeyRingProvider).Assembly)
+            return;
+
+        object key = new();
+        collection.AddKeyedTransient(typeof(IKeyRingProvider), key, registered.ImplementationType);
+        collection[collection.IndexOf(registered)] = ServiceDescriptor.Singleton<IKeyRingProvider>(services =>
+        {
+            IKeyRingProvider Create() => services.GetRequiredKeyedService<IKeyRingProvider>(key);
+            return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository is ZnodeXmlRepository repository
+                ? new ReloadingKeyRingProvider(Create, repository, LoggerOf(services))
+                : Create();
+        });
+    }
+
+    private static ILogger LoggerOf(IServiceProvider services) =>
+        (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.DataProtection");
 }

@@ -17,6 +17,18 @@ namespace Coordination.DataProtection;
 internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, ILogger logger) : IDeletableXmlRepository
 {
     private static readonly CreateOptions Parents = new() { CreateParents = true };
+    private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Whether a request can be sent without waiting for a connection.</summary>
+    public bool IsConnected => string.IsNullOrEmpty(client.ConnectionProblem);
+
+    /// <summary>Returns a number that changes whenever an element is stored or deleted.</summary>
+    public long GetRevision() => Wait(async () =>
+    {
+        using var timeout = new CancellationTokenSource(RevisionTimeout, TimeProvider.System);
+        await client.SyncAsync(path, timeout.Token);
+        return (await client.ExistsAsync(path, timeout.Token))?.Pzxid ?? 0;
+    });
 
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Wait(ReadAsync).Select(static stored => stored.Element)];
 
@@ -37,7 +49,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
         ArgumentNullException.ThrowIfNull(element);
         string name = string.IsNullOrEmpty(friendlyName) ? $"key-{Guid.NewGuid():D}" : Uri.EscapeDataString(friendlyName);
         byte[] data = Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting));
-        Wait(() => WriteAsync(path / name, data));
+        Wait(() => WriteAsync(name, data));
     }
 
     private static T Wait<T>(Func<Task<T>> work)
@@ -99,10 +111,13 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
         }
     }
 
-    private async Task<bool> WriteAsync(ZnodePath key, byte[] data)
+    /// <summary>A friendly name need not be unique. If a different element has the name, this one gets the next free number.</summary>
+    private async Task<bool> WriteAsync(string name, byte[] data)
     {
+        int number = 1;
         while (true)
         {
+            ZnodePath key = path / (number == 1 ? name : $"{name}-{number}");
             try
             {
                 await client.CreateAsync(key, data, Parents);
@@ -114,7 +129,11 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
             }
             catch (ZnodeExistsException)
             {
-                return true;
+                if (await client.TryGetAsync(key) is not { } existing)
+                    continue;
+                if (existing.Data.Span.SequenceEqual(data))
+                    return true;
+                number++;
             }
         }
     }
