@@ -59,18 +59,24 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
         byte[] data = MembershipJson.Write(entry);
 
         // A silo that votes on another silo's row passes the heartbeat that it read, which must not replace a newer one.
-        Znode? stored = await client.TryGetAsync(ClusterZnodes.HeartbeatOf(row), cancellationToken);
-        byte[]? heartbeat = stored is not null && MembershipJson.ReadHeartbeat(stored) < entry.IAmAliveTime
-            ? MembershipJson.Write(entry.IAmAliveTime)
-            : null;
-        return await CommitAsync(
-            tableVersion,
-            entry.SiloAddress,
-            data,
-            transaction => heartbeat is null
-                ? transaction.Set(row, data, rowVersion)
-                : transaction.Set(row, data, rowVersion).Set(ClusterZnodes.HeartbeatOf(row), heartbeat),
-            cancellationToken);
+        ZnodePath heartbeat = ClusterZnodes.HeartbeatOf(row);
+        Znode? stored = await client.TryGetAsync(heartbeat, cancellationToken);
+        while (stored is not null && MembershipJson.ReadHeartbeat(stored) < entry.IAmAliveTime)
+        {
+            int version = stored.Stat.Version;
+            if (await CommitRowAsync(transaction => transaction.Set(heartbeat, MembershipJson.Write(entry.IAmAliveTime), version)))
+                return true;
+
+            // A heartbeat changes no etag, so a conflict with one must not fail the update.
+            stored = await client.TryGetAsync(heartbeat, cancellationToken);
+            if (stored?.Stat.Version == version)
+                return false;
+        }
+
+        return await CommitRowAsync(static transaction => transaction);
+
+        Task<bool> CommitRowAsync(Func<IZnodeTransaction, IZnodeTransaction> addHeartbeat) => CommitAsync(
+            tableVersion, entry.SiloAddress, data, transaction => addHeartbeat(transaction.Set(row, data, rowVersion)), cancellationToken);
     }
 
     public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken = default)
