@@ -216,6 +216,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         {
             try
             {
+                _endpoint.EnsureStarted();
                 await _endpoint.Ready.WaitAsync(_closing.Token);
             }
             catch (OperationCanceledException e) when (_closing.IsCancellationRequested)

@@ -14,8 +14,8 @@ public interface ICoordinationEndpoint
     string ConnectionString { get; }
 
     /// <summary>
-    /// Begins to start the server if it would otherwise start with the host. Call it when you need the server earlier, for example to load
-    /// configuration. <see cref="Ready"/> reports the result. Other implementations can ignore the call.
+    /// Begins to start the server if it would otherwise start with the host. A client calls it on first use, which can be
+    /// earlier. <see cref="Ready"/> reports the result. Other implementations can ignore the call.
     /// </summary>
     void EnsureStarted()
     {

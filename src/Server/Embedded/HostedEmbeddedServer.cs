@@ -60,8 +60,10 @@ internal sealed class HostedEmbeddedServer(
 
     public async ValueTask DisposeAsync()
     {
-        if (Volatile.Read(ref _isStarted) != 0)
-            await Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A later call must not start a server that nothing would stop.
+        if (Interlocked.Exchange(ref _isStarted, 1) == 0)
+            _ready.TrySetException(new ObjectDisposedException(nameof(EmbeddedServer), "The host was disposed before its server started."));
+        await Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_server is null)
             return;
         await CloseClientsAsync(CancellationToken.None).ConfigureAwait(false);
