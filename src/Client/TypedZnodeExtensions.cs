@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Coordination.Protocol;
 
@@ -11,8 +13,8 @@ namespace Coordination.Client;
 public sealed record Znode<T>(ZnodePath Path, T? Value, ZnodeStat Stat);
 
 /// <summary>
-/// Extension methods that read and write znode data as JSON. They use source-generated <see cref="JsonTypeInfo{T}"/> metadata instead of
-/// reflection, so they support trimming and Native AOT.
+/// Extension methods that write znode data as text, and read and write it as JSON. The JSON methods use source-generated
+/// <see cref="JsonTypeInfo{T}"/> metadata instead of reflection, so they support trimming and Native AOT.
 /// </summary>
 public static class TypedZnodeExtensions
 {
@@ -102,5 +104,83 @@ public static class TypedZnodeExtensions
     {
         ArgumentNullException.ThrowIfNull(client);
         return client.TrySetAsync(path, ZnodeData.Json(value, type), expectedVersion, cancellationToken);
+    }
+
+    // The text overloads are extension methods, so null and default still select the client's own methods. The priority keeps an argument
+    // such as new() from also matching a JSON overload, and applies only within one class.
+
+    /// <summary>Creates a znode that contains text as UTF-8. See <see cref="ICoordinationClient.CreateAsync"/>.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="text">The text. Read it with <see cref="Znode.ReadText"/>.</param>
+    /// <param name="options">The create options, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
+    /// <returns>The created znode. Its path includes any sequence number or prefix that was added.</returns>
+    [OverloadResolutionPriority(1)]
+    public static ValueTask<Znode> CreateAsync(
+        this ICoordinationClient client, ZnodePath path, string text, CreateOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.CreateAsync(path, Utf8(text), options, cancellationToken);
+    }
+
+    /// <summary>Replaces the data of a znode with text as UTF-8. See <see cref="ICoordinationClient.SetAsync"/>.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="text">The text. Read it with <see cref="Znode.ReadText"/>.</param>
+    /// <param name="expectedVersion">The version that the znode must have, or <see langword="null"/> to accept any version.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
+    /// <returns>The updated metadata of the znode.</returns>
+    [OverloadResolutionPriority(1)]
+    public static ValueTask<ZnodeStat> SetAsync(
+        this ICoordinationClient client, ZnodePath path, string text, int? expectedVersion = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.SetAsync(path, Utf8(text), expectedVersion, cancellationToken);
+    }
+
+    /// <summary>Replaces the data of a znode with text as UTF-8 if the znode has the expected version.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="text">The text. Read it with <see cref="Znode.ReadText"/>.</param>
+    /// <param name="expectedVersion">The version that the znode must have.</param>
+    /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
+    /// <returns>The updated metadata of the znode, or <see langword="null"/> if the version did not match.</returns>
+    [OverloadResolutionPriority(1)]
+    public static ValueTask<ZnodeStat?> TrySetAsync(
+        this ICoordinationClient client, ZnodePath path, string text, int expectedVersion, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.TrySetAsync(path, Utf8(text), expectedVersion, cancellationToken);
+    }
+
+    /// <summary>Adds an operation that creates a znode with text as UTF-8. See <see cref="IZnodeTransaction.Create"/>.</summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="text">The text. Read it with <see cref="Znode.ReadText"/>.</param>
+    /// <param name="options">The create options, or <see langword="null"/> to use the defaults.</param>
+    /// <returns>This transaction, so that calls can be chained.</returns>
+    public static IZnodeTransaction Create(this IZnodeTransaction transaction, ZnodePath path, string text, CreateOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        return transaction.Create(path, Utf8(text), options);
+    }
+
+    /// <summary>Adds an operation that replaces the data of a znode with text as UTF-8.</summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="text">The text. Read it with <see cref="Znode.ReadText"/>.</param>
+    /// <param name="expectedVersion">The version that the znode must have, or <see langword="null"/> to accept any version.</param>
+    /// <returns>This transaction, so that calls can be chained.</returns>
+    public static IZnodeTransaction Set(this IZnodeTransaction transaction, ZnodePath path, string text, int? expectedVersion = null)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        return transaction.Set(path, Utf8(text), expectedVersion);
+    }
+
+    private static byte[] Utf8(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return Encoding.UTF8.GetBytes(text);
     }
 }

@@ -28,16 +28,21 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         ZnodePath from, IWatchListener? listener, Func<ZnodePath, bool> skips, CancellationToken cancellationToken)
     {
         var read = new ConcurrentDictionary<ZnodePath, Znode>();
+        await WalkAsync(from, (path, next) => ReadOneAsync(path, listener, read, next, cancellationToken), skips);
+        return read;
+    }
+
+    /// <summary>Visits a subtree level by level. A visit adds the znode's children to the next level.</summary>
+    public static async Task WalkAsync(ZnodePath from, Func<ZnodePath, ConcurrentBag<ZnodePath>, Task> visit, Func<ZnodePath, bool> skips)
+    {
         List<ZnodePath> level = [from];
         while (level.Count > 0)
         {
             var next = new ConcurrentBag<ZnodePath>();
             foreach (ZnodePath[] group in level.Chunk(AtOnce))
-                await Task.WhenAll(group.Select(path => ReadOneAsync(path, listener, read, next, cancellationToken)));
+                await Task.WhenAll(group.Select(path => visit(path, next)));
             level = [.. next.Where(path => !skips(path))];
         }
-
-        return read;
     }
 
     /// <summary>Reads one znode without setting a watch.</summary>
