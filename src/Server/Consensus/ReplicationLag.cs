@@ -46,7 +46,7 @@ internal static class ReplicationLag
         if (history.Bytes + pending <= LimitOf(learner) || learner.IsDiskQuiet)
             return false;
 
-        // A learner that is still synchronizing does not track commits, and receives mostly committed entries.
+        // A learner that is still synchronizing logs only committed entries.
         long uncommitted = learner.Status.IsEstablished ? history.BytesAfter(history.Committed) : 0;
         return pending + history.BytesAfter(history.Persisted) - uncommitted > LimitOf(learner);
     }
