@@ -27,7 +27,7 @@ public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedWorld())
 
         _ = new RecipeMetrics(factory);
 
-        Assert.Equal(2, histograms.Count);
+        Assert.Equal(4, histograms.Count);
         Assert.All(histograms, static histogram =>
         {
             IReadOnlyList<double> buckets = histogram.Advice?.HistogramBucketBoundaries ?? [];

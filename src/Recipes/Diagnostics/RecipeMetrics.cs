@@ -28,6 +28,9 @@ internal sealed class RecipeMetrics
     private readonly Histogram<double>? _hold;
     private readonly Counter<long>? _lost;
     private readonly Counter<long>? _broken;
+    private readonly Histogram<double>? _jobDuration;
+    private readonly Histogram<double>? _jobDelay;
+    private readonly Counter<long>? _jobAbandoned;
 
     public RecipeMetrics(IMeterFactory factory)
         : this(factory.Create(new MeterOptions(MeterName)))
@@ -56,6 +59,12 @@ internal sealed class RecipeMetrics
             "coordination.lock.lost", "{hold}", "Number of locks, leases and leadership terms that were lost before they were released.");
         _broken = meter.CreateCounter<long>(
             "coordination.discovery.broken_entries", "{entry}", "Number of service entries skipped because they could not be parsed.");
+        _jobDuration = meter.CreateHistogram<double>(
+            "coordination.job.duration", "s", "Duration of an attempt of a scheduled job.", tags: null, Durations);
+        _jobDelay = meter.CreateHistogram<double>(
+            "coordination.job.delay", "s", "Time from an occurrence of a scheduled job until its first attempt started.", tags: null, Durations);
+        _jobAbandoned = meter.CreateCounter<long>(
+            "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
     }
 
     /// <summary>Returns the value of the tag <c>coordination.outcome</c>.</summary>
@@ -79,6 +88,16 @@ internal sealed class RecipeMetrics
 
     /// <summary>Counts a service entry that could not be read.</summary>
     public void BrokenEntry() => Count(_broken);
+
+    /// <summary>Records how late an occurrence started. Job names are fixed at startup, so they can be tags.</summary>
+    public void JobStarted(string job, TimeSpan delay) => Record(_jobDelay, delay, Tag("coordination.job.name", job));
+
+    /// <summary>Records the duration of a job's attempt.</summary>
+    public void JobEnded(string job, string outcome, TimeSpan elapsed) =>
+        Record(_jobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
+
+    /// <summary>Counts an occurrence that is not repeated again.</summary>
+    public void JobAbandoned(string job) => Count(_jobAbandoned, Tag("coordination.job.name", job));
 
     private static void Record(Histogram<double>? instrument, TimeSpan elapsed, params ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {

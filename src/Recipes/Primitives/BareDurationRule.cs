@@ -59,6 +59,7 @@ internal sealed class BareDurationRule<TOptions>(string optionsName, IConfigurat
             [(nameof(o.RestartDelay), o.RestartDelay), (nameof(o.GracePeriod), o.GracePeriod), (nameof(o.MaximumTerm), o.MaximumTerm)],
         ServiceRegistrationOptions o => [(nameof(o.DrainDelay), o.DrainDelay), (nameof(o.ReadinessInterval), o.ReadinessInterval)],
         ServicePickerOptions o => [(nameof(o.DownTime), o.DownTime)],
+        ScheduledJobOptions o => [(nameof(o.GracePeriod), o.GracePeriod)],
         _ => [],
     };
 }

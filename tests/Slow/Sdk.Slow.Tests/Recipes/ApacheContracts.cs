@@ -21,6 +21,8 @@ public sealed class LatchOnApacheTests(ApacheFixture apache) : LatchContract(new
 [Trait("Category", "Gate")]
 public sealed class JobLeaseOnApacheTests(ApacheFixture apache) : JobLeaseContract(new ApacheWorld(apache));
 
+public sealed class ScheduledJobOnApacheTests(ApacheFixture apache) : ScheduledJobContract(new ApacheWorld(apache));
+
 [Trait("Category", "Gate")]
 public sealed class CompositeLockOnApacheTests(ApacheFixture apache) : CompositeLockContract(new ApacheWorld(apache));
 

@@ -1,0 +1,42 @@
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Estimates the servers' time from the creation time of the job's last lock znode. The estimate only decides when to try the lock. Whether
+/// an occurrence is due is decided by the new lock znode's time, so an estimate that is early does no harm.
+/// </summary>
+/// <param name="local">The instance's clock, which may be wrong.</param>
+/// <param name="replacement">See <see cref="ScheduledJobOptions.TimeProvider"/>.</param>
+internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
+{
+    private static readonly TimeSpan SampleLifetime = TimeSpan.FromHours(1);
+
+    private volatile Sample? _sample;
+    private Sample? _begun;
+
+    /// <summary>The clock whose timers wait for an occurrence.</summary>
+    public TimeProvider Timers { get; } = replacement ?? local;
+
+    /// <summary>Whether a test's clock replaces the servers'.</summary>
+    public bool IsReplaced => replacement is not null;
+
+    /// <summary>The estimate, or null before the first sample.</summary>
+    public DateTimeOffset? Now => replacement?.GetUtcNow() ?? (_sample is { } sample ? sample.Server + AgeOf(sample) : null);
+
+    public bool NeedsSample => !IsReplaced && (_sample is not { } sample || AgeOf(sample) > SampleLifetime);
+
+    /// <summary>Reads the local clocks. Call it before the request, so that a delay makes the estimate early and not late.</summary>
+    public void BeginSample() => _begun = new(local.GetUtcNow(), local.GetTimestamp());
+
+    /// <summary>Stores a sample, and returns the time to decide by.</summary>
+    public DateTimeOffset EndSample(DateTimeOffset server)
+    {
+        _sample = _begun! with { Server = server };
+        return replacement?.GetUtcNow() ?? server;
+    }
+
+    /// <summary>The wall clock can be set back, and the monotonic clock stops while the machine sleeps.</summary>
+    private TimeSpan AgeOf(Sample sample) =>
+        new(Math.Max((local.GetUtcNow() - sample.Local).Ticks, local.GetElapsedTime(sample.Timestamp).Ticks));
+
+    private sealed record Sample(DateTimeOffset Local, long Timestamp, DateTimeOffset Server = default);
+}

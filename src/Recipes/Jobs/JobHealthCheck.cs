@@ -1,0 +1,29 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Coordination.Recipes;
+
+/// <summary>Reports the jobs that failed, are overdue or cannot run. It uses what the instance has already seen, and sends no request.</summary>
+internal sealed class JobHealthCheck(IReadOnlyList<JobRunner> runners) : IHealthCheck
+{
+    /// <summary>Describes what is wrong with a job. It omits the exception's message, because health endpoints are often public.</summary>
+    public static string? Diagnose(JobRecord record, DateTimeOffset? now)
+    {
+        ScheduledJobRun? last = record.Runs.FirstOrDefault(static run =>
+            run.Outcome is ScheduledJobOutcome.Succeeded or ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned);
+        return last?.Outcome switch
+        {
+            ScheduledJobOutcome.Failed => $"The run for {last.ScheduledTime:u} failed.",
+            ScheduledJobOutcome.Abandoned => $"The run for {last.ScheduledTime:u} was abandoned after {last.Attempt} attempts.",
+            _ => now - record.Next > JobRules.Tolerance ? $"The run for {record.Next:u} is overdue." : null,
+        };
+    }
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        string[] problems = [.. from runner in runners let problem = runner.Diagnose() where problem is not null select $"{runner.Name}: {problem}"];
+        return Task.FromResult(
+            problems.Length > 0 ? new HealthCheckResult(context.Registration.FailureStatus, string.Join(' ', problems))
+            : runners.Count == 0 ? new HealthCheckResult(context.Registration.FailureStatus, "The client has no scheduled jobs.")
+            : HealthCheckResult.Healthy("No scheduled job has failed or is overdue."));
+    }
+}

@@ -1,0 +1,43 @@
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Runs all jobs of an application. They start after every hosted service, such as one that migrates a database, and stop together before
+/// the first one does.
+/// </summary>
+internal sealed class JobHost(IEnumerable<JobRunner> runners) : IHostedLifecycleService, IDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private (JobRunner Runner, Task Loop)[] _running = [];
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        _running = [.. runners.Select(runner => (runner, runner.Start(_stop.Token)))];
+        return Task.CompletedTask;
+    }
+
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        await CallerContext.Leave();
+        foreach ((JobRunner runner, _) in _running)
+            runner.Context.Cleanups.BeginShutdown();
+        await _stop.CancelAsync();
+        foreach ((JobRunner runner, Task loop) in _running)
+        {
+            await loop.WaitAsync(cancellationToken).ConfigureAwait(Patience.Unthrowing);
+            if (!loop.IsCompleted)
+                runner.Context.Logger.JobLate(runner.Name);
+        }
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose() => _ = _stop.CancelAsync();
+}

@@ -1,0 +1,79 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>The stored state of a job, as JSON. Every write replaces the version that it read.</summary>
+/// <param name="Version">The format. An instance leaves a record in another format alone.</param>
+/// <param name="Schedule">The schedule in effect.</param>
+/// <param name="Runs">The latest attempts, newest first. Only the first can be running.</param>
+/// <param name="TimeZone">The time zone of the schedule.</param>
+/// <param name="Next">The next occurrence, or null if the job is paused or has yet to be scheduled.</param>
+/// <param name="Last">The latest occurrence that was started or skipped. It never decreases, even if the servers' clock does.</param>
+/// <param name="Paused">Whether the job is paused.</param>
+/// <param name="Triggered">Whether a manual run is waiting.</param>
+/// <param name="Losses">How many attempts of the latest run's occurrence were lost.</param>
+internal sealed record JobRecord(
+    int Version,
+    string Schedule,
+    IReadOnlyList<ScheduledJobRun> Runs,
+    string? TimeZone = null,
+    DateTimeOffset? Next = null,
+    DateTimeOffset? Last = null,
+    bool Paused = false,
+    bool Triggered = false,
+    int Losses = 0)
+{
+    public const int CurrentVersion = 1;
+
+    private const int MaxRuns = 10;
+    private const int MaxTextLength = 300;
+
+    /// <exception cref="InvalidDataException">The data is not a record in the current format.</exception>
+    public static JobRecord Parse(Znode znode)
+    {
+        JsonException? cause = null;
+        try
+        {
+            if (JsonSerializer.Deserialize(znode.Data.Span, JobJson.Default.JobRecord) is { Version: CurrentVersion } record
+                && record.Runs.All(static run => run is not null))
+            {
+                return record;
+            }
+        }
+        catch (JsonException e)
+        {
+            cause = e;
+        }
+
+        throw new InvalidDataException(
+            $"{znode.Path} is not a job record of format {CurrentVersion}. If a newer release wrote it, upgrade. "
+            + "Otherwise, delete the znode to reset the job.",
+            cause);
+    }
+
+    /// <summary>Shortens text from the application, so that the record stays small.</summary>
+    public static string Clip(string text) =>
+        text.Length <= MaxTextLength ? text : text[..(MaxTextLength - (char.IsLowSurrogate(text[MaxTextLength]) ? 1 : 0))] + "…";
+
+    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, JobJson.Default.JobRecord);
+
+    /// <summary>Returns the running attempt if it has the given fencing token.</summary>
+    public ScheduledJobRun? RunOf(long fencingToken) =>
+        Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..] && run.FencingToken == fencingToken ? run : null;
+
+    public JobRecord WithNewRun(ScheduledJobRun run) =>
+        this with { Runs = [run, .. Runs.Take(MaxRuns - 1)], Losses = run.Attempt == 1 ? 0 : Losses };
+
+    public JobRecord WithEndedRun(ScheduledJobRun run) => this with { Runs = [run, .. Runs.Skip(1)] };
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    UseStringEnumConverter = true,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(JobRecord))]
+internal sealed partial class JobJson : JsonSerializerContext;

@@ -1,0 +1,68 @@
+namespace Coordination.Recipes;
+
+/// <summary>Decides what the holder of a job's lock does next. It performs no I/O and reads no clock.</summary>
+/// <param name="schedule">This instance's schedule.</param>
+/// <param name="skipsMissedRuns">See <see cref="ScheduledJobOptions.SkipMissedRuns"/>.</param>
+/// <param name="identity">This instance's identity.</param>
+internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, string identity)
+{
+    public const int MaxLosses = 3;
+
+    /// <summary>How late an occurrence can start before it counts as missed.</summary>
+    public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+
+    /// <summary>The name of this instance's ephemeral znode. Its prefix identifies the schedule.</summary>
+    public string InstanceName { get; } = $"{PrefixOf(schedule.Text, schedule.ZoneId)}{Guid.NewGuid():N}";
+
+    /// <summary>
+    /// Whether this instance may run the job. The stored schedule stays in effect while any instance has it, so that the two versions of a
+    /// rolling deployment never alternate.
+    /// </summary>
+    public bool MayRun(JobRecord? record, IEnumerable<string> instances) =>
+        record is null || HasOwnSchedule(record)
+        || !instances.Any(name => name.StartsWith(PrefixOf(record.Schedule, record.TimeZone), StringComparison.Ordinal));
+
+    /// <summary>Returns the record of a job that has never run.</summary>
+    public JobRecord Create(DateTimeOffset now) => new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now));
+
+    /// <summary>Returns the next record, which is equal to the given one if there is nothing to do.</summary>
+    /// <param name="record">The stored record.</param>
+    /// <param name="now">The time on the servers' clock.</param>
+    /// <param name="fencingToken">The token of the lock. If the result has a running attempt with this token, the caller runs it.</param>
+    public JobRecord Advance(JobRecord record, DateTimeOffset now, long fencingToken)
+    {
+        // An earlier write, whose reply was lost, has already started the attempt.
+        if (record.RunOf(fencingToken) is not null)
+            return record;
+
+        // The caller holds the lock, so the instance that started this attempt no longer does.
+        if (record.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
+        {
+            ScheduledJobOutcome outcome = record.Losses + 1 < MaxLosses ? ScheduledJobOutcome.Lost : ScheduledJobOutcome.Abandoned;
+            record = record.WithEndedRun(lost with { Outcome = outcome }) with { Losses = record.Losses + 1 };
+        }
+
+        if (!HasOwnSchedule(record))
+            record = record with { Schedule = schedule.Text, TimeZone = schedule.ZoneId, Next = null };
+        if (record is { Next: null, Paused: false })
+            record = record with { Next = schedule.After(record.Last is { } last && last > now ? last : now) };
+        if (record is { Paused: true, Triggered: false })
+            return record;
+
+        var run = new ScheduledJobRun(now, Attempt: 1, now, JobRecord.Clip(identity), fencingToken, ScheduledJobOutcome.Running);
+        if (record.Runs is [{ Outcome: ScheduledJobOutcome.Lost or ScheduledJobOutcome.Interrupted } before, ..])
+            return record.WithNewRun(run with { ScheduledTime = before.ScheduledTime, Attempt = before.Attempt + 1, IsManual = before.IsManual });
+        if (record.Triggered)
+            return record.WithNewRun(run with { IsManual = true }) with { Triggered = false };
+        if (record.Next is not { } next || next > now)
+            return record;
+
+        DateTimeOffset latest = schedule.Latest(next, now);
+        record = record with { Last = latest, Next = schedule.After(latest) };
+        return skipsMissedRuns && now - latest > Tolerance ? record : record.WithNewRun(run with { ScheduledTime = latest });
+    }
+
+    private static string PrefixOf(string text, string? zone) => $"{StableHash.Of($"{text}\n{zone}"):x16}-";
+
+    private bool HasOwnSchedule(JobRecord record) => record.Schedule == schedule.Text && record.TimeZone == schedule.ZoneId;
+}

@@ -1,0 +1,239 @@
+using System.Diagnostics;
+using System.Text;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Runs one job on one instance. The instance holds the job's lock only while it changes the record or runs an attempt, and never queues
+/// for it, so an idle instance that hangs delays nothing.
+/// </summary>
+internal sealed class JobRunner
+{
+    /// <summary>Instances wait a random part of this before they try the lock. Otherwise, the fastest one would run every job.</summary>
+    private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
+    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
+
+    private readonly RecipeContext _context;
+    private readonly JobStore _store;
+    private readonly JobRules _rules;
+    private readonly JobClock _clock;
+    private readonly JobWatch _watch;
+    private readonly JobExecutor _executor;
+    private readonly DistributedLock _lock;
+    private readonly string _identity;
+    private volatile string? _problem;
+    private DateTimeOffset? _testStart;
+    private bool _hasRegistered;
+    private bool _isStandingBy;
+    private bool _hasWarnedOfClock;
+
+    public JobRunner(
+        RecipeContext context, JobStore store, JobSchedule schedule, ScheduledJobOptions options, LockOptions locks, JobExecutor executor)
+    {
+        (_context, _store, _executor) = (context, store, executor);
+        _identity = locks.Identity ?? RecipeContext.DefaultIdentity;
+        _rules = new(schedule, options.SkipMissedRuns, _identity);
+        _clock = new(context.Time, options.TimeProvider);
+        _watch = new(context, store, _clock);
+        _lock = new(context, Name, store.LockPath, locks.AsPart());
+    }
+
+    public string Name => _store.Path.Name;
+
+    public RecipeContext Context => _context;
+
+    /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
+    public Task Start(CancellationToken stopping)
+    {
+        // A test can advance its clock before the record exists. The occurrences in between must not be lost.
+        _testStart = _clock.Now;
+        return Task.Run(() => RunAsync(stopping), CancellationToken.None);
+    }
+
+    /// <summary>Describes what is wrong with the job, without a request to the servers.</summary>
+    /// <returns>Null if the job is healthy.</returns>
+    public string? Diagnose()
+    {
+        if (_problem is { } problem)
+            return problem;
+        if (_watch.View is not { } view)
+            return "Its state is unknown because the client is not connected.";
+
+        try
+        {
+            return view.ReadRecord() is { Paused: false } record ? JobHealthCheck.Diagnose(record, _clock.Now) : null;
+        }
+        catch (InvalidDataException e)
+        {
+            return e.Message;
+        }
+    }
+
+    private async Task RunAsync(CancellationToken stopping)
+    {
+        // Each run is a trace of its own, not part of the host's start.
+        Activity.Current = null;
+        using (_watch.Start(Report))
+        {
+            while (!stopping.IsCancellationRequested)
+            {
+                try
+                {
+                    await StepAsync(stopping);
+                }
+                catch (Exception e)
+                {
+                    if (!stopping.IsCancellationRequested)
+                        Report(e);
+                    await Task.Delay(FailureDelay, _context.Time, stopping).ConfigureAwait(Patience.Unthrowing);
+                }
+            }
+        }
+
+        if (_hasRegistered)
+            await _context.Cleanups.WaitAsync(DeregisterAsync());
+    }
+
+    private async Task StepAsync(CancellationToken stopping)
+    {
+        JobView? view = _watch.View;
+        if (view is not null && !view.Instances.Contains(_rules.InstanceName, StringComparer.Ordinal))
+            await RegisterAsync(stopping);
+        if (!HasWork(view, out DateTimeOffset? due))
+        {
+            await _watch.WaitAsync(due, stopping);
+            return;
+        }
+
+        if (!_clock.IsReplaced && !_clock.NeedsSample)
+        {
+            await Task.Delay(Spread * Random.Shared.NextDouble(), _context.Time, stopping);
+            if (!HasWork(_watch.View, out _))
+                return;
+        }
+
+        await using IDistributedLockHandle? handle = await TryLockAsync(stopping);
+        if (handle is not null && await AdvanceAsync(handle, stopping) is { } run)
+            await _executor.RunAsync(run, handle, stopping);
+    }
+
+    /// <summary>Whether to try the lock now. If not, <paramref name="due"/> is when to check again even if nothing changes.</summary>
+    private bool HasWork(JobView? view, out DateTimeOffset? due)
+    {
+        due = null;
+        if (view is null or { IsLocked: true })
+            return false;
+
+        JobRecord? record = view.ReadRecord();
+        bool wasStandingBy = _isStandingBy;
+        _isStandingBy = !_rules.MayRun(record, view.Instances);
+        if (_isStandingBy && !wasStandingBy)
+            _context.Logger.JobStandingBy(Name, record!.Schedule, record.TimeZone ?? "UTC");
+        if (!_isStandingBy
+            && (record is null || _clock.NeedsSample || _rules.Advance(record, _clock.Now!.Value, fencingToken: -1) != record))
+        {
+            return true;
+        }
+
+        _problem = null;
+        due = _isStandingBy || record!.Paused ? null : record.Next;
+        return false;
+    }
+
+    private async Task<IDistributedLockHandle?> TryLockAsync(CancellationToken stopping)
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        _clock.BeginSample();
+        return await _lock.TryAcquireAsync(TimeSpan.Zero, stopping);
+    }
+
+    /// <summary>Brings the record up to date under the lock.</summary>
+    /// <returns>The attempt that was recorded for this instance to run, or null.</returns>
+    private async Task<ScheduledJobRun?> AdvanceAsync(IDistributedLockHandle handle, CancellationToken stopping)
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        if (await _context.Client.ExistsAsync(handle.HolderPath!.Value, stopping) is not { } holder)
+            return null;
+
+        DateTimeOffset now = _clock.EndSample(DateTimeOffset.FromUnixTimeMilliseconds(holder.Ctime));
+        WarnOfClock(now);
+        IReadOnlyList<string> instances = await JobStore.ListAsync(_context.Client, _store.InstancesPath, stopping);
+        JobRecord? before = null;
+        JobRecord? after = await _store.UpdateAsync(handle, record =>
+        {
+            if (!_rules.MayRun(record, instances))
+                return record;
+            record ??= _rules.Create(_testStart ?? now);
+            before ??= record;
+            return _rules.Advance(record, now, handle.FencingToken);
+        });
+        (_problem, _testStart) = (null, null);
+        ScheduledJobRun? run = after?.RunOf(handle.FencingToken);
+        if (before is not null && after is not null)
+            LogChanges(before, after, run);
+        return run;
+    }
+
+    private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run)
+    {
+        if (before.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
+        {
+            if (before.Losses + 1 < JobRules.MaxLosses)
+            {
+                _context.Logger.JobAttemptLost(Name, lost.Attempt, lost.ScheduledTime, lost.Instance);
+            }
+            else
+            {
+                _context.Logger.JobAbandoned(Name, lost.ScheduledTime, JobRules.MaxLosses);
+                _context.Metrics.JobAbandoned(Name);
+            }
+        }
+
+        if (before.Schedule != after.Schedule || before.TimeZone != after.TimeZone)
+            _context.Logger.JobRescheduled(Name, after.Schedule, after.TimeZone ?? "UTC");
+        else if (before.Next is { } first && before.Last != after.Last && run?.ScheduledTime != first)
+            _context.Logger.JobRunsMissed(Name, first, run?.ScheduledTime ?? after.Next);
+    }
+
+    private void WarnOfClock(DateTimeOffset now)
+    {
+        TimeSpan difference = (_context.Time.GetUtcNow() - now).Duration();
+        if (_clock.IsReplaced || _hasWarnedOfClock || difference <= JobRules.Tolerance)
+            return;
+
+        _hasWarnedOfClock = true;
+        _context.Logger.JobClockDiffers(difference, Name);
+    }
+
+    /// <summary>A lasting failure is logged once. The client itself reports outages.</summary>
+    private void Report(Exception error)
+    {
+        if (Patience.Passes(error))
+            _context.Logger.WaitInterrupted(_store.Path, error);
+        else if (Interlocked.Exchange(ref _problem, error.Message) != error.Message)
+            _context.Logger.JobBlocked(Name, error);
+    }
+
+    private async Task RegisterAsync(CancellationToken stopping)
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        _hasRegistered = true;
+        try
+        {
+            await _context.Client.CreateAsync(_store.InstancesPath / _rules.InstanceName, Encoding.UTF8.GetBytes(_identity), Ephemeral, stopping);
+        }
+        catch (ZnodeExistsException)
+        {
+            // The view was out of date. If the znode belongs to an earlier session, its deletion starts another attempt.
+        }
+    }
+
+    private async Task DeregisterAsync()
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        await _context.Client.DeleteAsync(
+            _store.InstancesPath / _rules.InstanceName, options: new() { Guaranteed = true }, cancellationToken: CancellationToken.None);
+    }
+}

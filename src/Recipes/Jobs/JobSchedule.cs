@@ -1,0 +1,69 @@
+using Cronos;
+
+namespace Coordination.Recipes;
+
+/// <summary>The occurrences of a job: a cron expression in a time zone, or the multiples of a period since the Unix epoch.</summary>
+internal sealed record JobSchedule
+{
+    private readonly CronExpression? _cron;
+    private readonly TimeSpan _period;
+
+    private JobSchedule(string text, CronExpression? cron, TimeSpan period) => (Text, _cron, _period) = (text, cron, period);
+
+    public string Text { get; }
+
+    public TimeZoneInfo Zone { get; init; } = TimeZoneInfo.Utc;
+
+    public string? ZoneId => _cron is null ? null : Zone.Id;
+
+    public static JobSchedule Parse(string cronExpression)
+    {
+        ArgumentNullException.ThrowIfNull(cronExpression);
+        string[] fields = cronExpression.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
+        string text = string.Join(' ', fields);
+        const string Advice = "Write five fields (minute, hour, day, month, weekday) such as \"0 2 * * *\", or six with the second first.";
+        if (fields is not ([['@', ..]] or { Length: 5 or 6 }))
+            throw new ArgumentException($"'{text}' is not a cron expression. {Advice}", nameof(cronExpression));
+
+        try
+        {
+            var schedule = new JobSchedule(
+                text, CronExpression.Parse(text, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard), TimeSpan.Zero);
+            return schedule.After(DateTimeOffset.UnixEpoch) is null
+                ? throw new ArgumentException($"The cron expression '{text}' matches no date.", nameof(cronExpression))
+                : schedule;
+        }
+        catch (Exception e) when (e is FormatException or MissingSeedException)
+        {
+            string reason = e is FormatException ? e.Message : "H is not supported.";
+            throw new ArgumentException($"'{text}' is not a valid cron expression. {reason} {Advice}", nameof(cronExpression), e);
+        }
+    }
+
+    public static JobSchedule Every(TimeSpan period) => period >= TimeSpan.FromSeconds(1) && period <= TimeSpan.FromDays(366)
+        ? new($"every {period:c}", cron: null, period)
+        : throw new ArgumentOutOfRangeException(nameof(period), period, "The period of a job must be between 1 second and 366 days.");
+
+    /// <summary>Returns the first occurrence after a time, or null if there is none.</summary>
+    public DateTimeOffset? After(DateTimeOffset time) => _cron is null
+        ? time.ToUniversalTime().AddTicks(_period.Ticks - ((time - DateTimeOffset.UnixEpoch).Ticks % _period.Ticks))
+        : _cron.GetNextOccurrence(time, Zone)?.ToUniversalTime();
+
+    /// <summary>Returns the latest occurrence from <paramref name="first"/>, which is one, up to <paramref name="now"/>.</summary>
+    /// <remarks>
+    /// This bisects with forward searches. Cronos' backward search moves a time that daylight saving skips to another instant than its
+    /// forward search does, which would give one occurrence two times.
+    /// </remarks>
+    public DateTimeOffset Latest(DateTimeOffset first, DateTimeOffset now)
+    {
+        DateTimeOffset latest = first;
+        DateTimeOffset limit = now;
+        while (After(latest) is { } next && next <= limit)
+        {
+            DateTimeOffset middle = next.AddTicks((limit - next).Ticks / 2);
+            (latest, limit) = After(middle) is { } later && later <= limit ? (later, limit) : (next, middle);
+        }
+
+        return latest;
+    }
+}

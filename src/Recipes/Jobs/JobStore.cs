@@ -1,0 +1,82 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// The znodes of one job: the persistent record <c>state</c>, the lock <c>running</c>, and one ephemeral znode per instance under
+/// <c>instances</c>.
+/// </summary>
+internal sealed class JobStore(RecipeContext context, ZnodePath path)
+{
+    public ZnodePath Path { get; } = path;
+
+    public ZnodePath StatePath { get; } = path / "state";
+
+    public ZnodePath LockPath { get; } = path / "running";
+
+    public ZnodePath InstancesPath { get; } = path / "instances";
+
+    /// <summary>Throws unless the name can be the name of a znode, and can be told apart from others in a list.</summary>
+    public static void CheckName(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        string? reason = name.Contains('/', StringComparison.Ordinal) ? "it contains a slash"
+            : name.AsSpan().Trim().Length < name.Length ? "it starts or ends with white space"
+            : ZnodePath.Violation("/" + name);
+        if (reason is not null)
+            throw new ArgumentException($"'{name}' is not a valid job name: {reason}.", nameof(name));
+    }
+
+    public static async Task<IReadOnlyList<string>> ListAsync(ICoordinationClient client, ZnodePath parent, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetChildrenAsync(parent, cancellationToken)).Names;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Changes the record with a guarded write. It retries through conflicts and outages for as long as the lock is held.</summary>
+    /// <param name="holder">The job's lock.</param>
+    /// <param name="change">Returns the new record. After a lost reply, it can receive its own result and must return it unchanged.</param>
+    /// <returns>The stored record.</returns>
+    /// <exception cref="SessionLostException">The lock was lost.</exception>
+    public async Task<JobRecord?> UpdateAsync(IFenced holder, Func<JobRecord?, JobRecord?> change)
+    {
+        CancellationToken lost = holder.HandleLostToken;
+        while (!lost.IsCancellationRequested)
+        {
+            TransactionOutcome outcome;
+            try
+            {
+                Znode? znode = await context.Client.TryGetAsync(StatePath, lost);
+                JobRecord? before = znode is null ? null : JobRecord.Parse(znode);
+                if (change(before) is not { } after || after == before)
+                    return before;
+
+                IZnodeTransaction write = context.Client.BeginTransaction().GuardedBy(holder);
+                write = znode is null ? write.Create(StatePath, after.ToBytes()) : write.Set(StatePath, after.ToBytes(), znode.Stat.Version);
+                outcome = await write.CommitAsync(lost);
+                if (outcome.Committed)
+                    return after;
+            }
+            catch (Exception e) when (Patience.Passes(e) || Patience.IsRefusal(e) || e is OperationCanceledException)
+            {
+                TimeSpan delay = Patience.IsRefusal(e) ? Patience.RefusalDelay : Patience.RetryDelay;
+                await Task.Delay(delay, context.Time, lost).ConfigureAwait(Patience.Unthrowing);
+                continue;
+            }
+
+            if (outcome is { FailedIndex: 0, Error: ErrorCode.NoNode })
+                break;
+            if (outcome.Error is not (ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode))
+                throw new CoordinationException(outcome.Error, $"The server rejected the write to {StatePath}: {outcome.Error}.", StatePath);
+        }
+
+        throw new SessionLostException($"The lock {LockPath} was lost.", LockPath);
+    }
+}

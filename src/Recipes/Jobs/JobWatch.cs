@@ -1,0 +1,74 @@
+using System.Reactive.Linq;
+using System.Threading.Channels;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>What an instance last saw of a job. It can be out of date, so it only decides whether to try the lock.</summary>
+internal sealed record JobView(Znode? State, bool IsLocked, IReadOnlyList<string> Instances)
+{
+    public JobRecord? ReadRecord() => State is null ? null : JobRecord.Parse(State);
+}
+
+/// <summary>Watches the znodes of a job, and wakes its runner when they change or an occurrence is due.</summary>
+internal sealed class JobWatch(RecipeContext context, JobStore store, JobClock clock)
+{
+    // Timers do not notice that the machine slept or that its clock was set.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TimerAccuracy = TimeSpan.FromMilliseconds(50);
+
+    private readonly Channel<bool> _signals = SignalChannel.Create();
+    private volatile JobView? _view;
+
+    /// <summary>The latest view, or null while the client is disconnected or may not read the job.</summary>
+    public JobView? View => _view;
+
+    /// <summary>Starts watching until the result is disposed.</summary>
+    public IDisposable Start(Action<Exception> failed)
+    {
+        return Observable.CombineLatest(
+                context.Client.Observe(store.StatePath),
+                context.Client.ObserveChildren(store.LockPath),
+                context.Client.ObserveChildren(store.InstancesPath),
+                Combine)
+            .RetryRefused(Fail, context.Time)
+            .Subscribe(Publish, Fail);
+
+        void Fail(Exception error)
+        {
+            Publish(view: null);
+            failed(error);
+        }
+    }
+
+    /// <summary>Waits for a change, or until the given time. It can return earlier.</summary>
+    public async Task WaitAsync(DateTimeOffset? due, CancellationToken cancellationToken)
+    {
+        using ITimer timer = clock.Timers.CreateTimer(
+            _ => _signals.Writer.TryWrite(true), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+        // If the clock jumps between reading it and setting the timer, as a test's clock does, the timer would be late by the jump.
+        DateTimeOffset? now;
+        do
+        {
+            now = clock.Now;
+            timer.Change(new TimeSpan(Math.Clamp((due - now ?? LongestWait).Ticks, 0, LongestWait.Ticks)), Timeout.InfiniteTimeSpan);
+        }
+        while (clock.Now - now > TimerAccuracy);
+        await _signals.Reader.ReadAsync(cancellationToken);
+    }
+
+    private static JobView? Combine(ZnodeView state, ChildrenView contenders, ChildrenView instances) =>
+        state.Freshness == Freshness.Suspended || contenders.Freshness == Freshness.Suspended || instances.Freshness == Freshness.Suspended
+            ? null
+            : new(
+                state.Current,
+                contenders.Current?.Names.Any(static name => name.Contains("-lock-", StringComparison.Ordinal)) == true,
+                instances.Current?.Names ?? []);
+
+    private void Publish(JobView? view)
+    {
+        _view = view;
+        _signals.Writer.TryWrite(true);
+    }
+}

@@ -1,0 +1,119 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Reads, triggers, pauses and resumes scheduled jobs. It works in any process, whether or not that process runs the jobs.</summary>
+/// <param name="client">The client.</param>
+/// <param name="basePath">The <see cref="ScheduledJobOptions.BasePath"/> of the jobs.</param>
+public sealed class ScheduledJobManager(ICoordinationClient client, string basePath = ScheduledJobOptions.DefaultBasePath)
+{
+    private const int MaxInFlight = 64;
+
+    private readonly RecipeContext _context = RecipeContext.Of(client);
+
+    /// <summary>Gets the parent path of the jobs.</summary>
+    public ZnodePath BasePath { get; } = basePath;
+
+    /// <summary>Lists the jobs, sorted by name. A job that cannot be read has a <see cref="ScheduledJobStatus.Problem"/>.</summary>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The jobs.</returns>
+    public async Task<IReadOnlyList<ScheduledJobStatus>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        List<ScheduledJobStatus> jobs = [];
+        IReadOnlyList<string> names = await JobStore.ListAsync(_context.Client, BasePath, cancellationToken);
+        foreach (string[] batch in names.Order(StringComparer.Ordinal).Chunk(MaxInFlight))
+            jobs.AddRange((await Task.WhenAll(batch.Select(TryReadAsync))).OfType<ScheduledJobStatus>());
+        return jobs;
+
+        async Task<ScheduledJobStatus?> TryReadAsync(string name)
+        {
+            try
+            {
+                return await ReadAsync(new(_context, BasePath / name), cancellationToken);
+            }
+            catch (Exception e) when (e is AccessDeniedException or InvalidDataException)
+            {
+                return new(BasePath / name) { Problem = e.Message };
+            }
+        }
+    }
+
+    /// <summary>Reads one job.</summary>
+    /// <param name="name">The name of the job.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The job, or <see langword="null"/> if no instance has ever registered it.</returns>
+    /// <exception cref="InvalidDataException">The job's record is damaged, or a newer release wrote it.</exception>
+    public async Task<ScheduledJobStatus?> GetAsync(string name, CancellationToken cancellationToken = default)
+    {
+        JobStore store = StoreOf(name);
+        await CallerContext.Leave();
+        return await ReadAsync(store, cancellationToken);
+    }
+
+    /// <summary>
+    /// Requests one extra run, even if the job is paused. It starts when no other run is in progress. Requests that arrive before it starts
+    /// are merged.
+    /// </summary>
+    /// <param name="name">The name of the job.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. The change can still be applied.</param>
+    /// <returns>The job after the change. The task does not wait for the run.</returns>
+    /// <exception cref="ZnodeNotFoundException">The job does not exist.</exception>
+    public Task<ScheduledJobStatus> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(StoreOf(name), static record => record with { Triggered = true }, cancellationToken);
+
+    /// <summary>Skips the job's occurrences until it is resumed, and withdraws a waiting trigger. A run in progress continues.</summary>
+    /// <inheritdoc cref="TriggerAsync" path="/*[not(self::summary)]"/>
+    public Task<ScheduledJobStatus> PauseAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(StoreOf(name), static record => record with { Paused = true, Triggered = false, Next = null }, cancellationToken);
+
+    /// <summary>Resumes a paused job with its next occurrence.</summary>
+    /// <inheritdoc cref="TriggerAsync" path="/*[not(self::summary)]"/>
+    public Task<ScheduledJobStatus> ResumeAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(StoreOf(name), static record => record with { Paused = false }, cancellationToken);
+
+    private JobStore StoreOf(string name)
+    {
+        JobStore.CheckName(name);
+        return new(_context, BasePath / name);
+    }
+
+    private async Task<ScheduledJobStatus?> ReadAsync(JobStore store, CancellationToken cancellationToken) =>
+        await _context.Client.TryGetAsync(store.StatePath, cancellationToken) is { } znode
+            ? Describe(store, JobRecord.Parse(znode), await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken))
+            : null;
+
+    private async Task<ScheduledJobStatus> ChangeAsync(JobStore store, Func<JobRecord, JobRecord> change, CancellationToken cancellationToken)
+    {
+        await CallerContext.Leave();
+        ZnodeStat? instances = await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken);
+        while (true)
+        {
+            Znode znode = await _context.Client.TryGetAsync(store.StatePath, cancellationToken) ?? throw new ZnodeNotFoundException(store.StatePath);
+
+            // An unchanged record is written too, because the read may come from a server that lags.
+            JobRecord record = change(JobRecord.Parse(znode));
+            if (await _context.Client.TrySetAsync(store.StatePath, record.ToBytes(), znode.Stat.Version, cancellationToken) is not null)
+                return Describe(store, record, instances);
+        }
+    }
+
+    private static ScheduledJobStatus Describe(JobStore store, JobRecord record, ZnodeStat? instances)
+    {
+        // Without an instance, nothing has recorded that the last attempt is over.
+        int count = instances?.NumChildren ?? 0;
+        if (count == 0 && record.Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..])
+            record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Lost });
+        return new(store.Path)
+        {
+            Schedule = record.Schedule,
+            TimeZone = record.TimeZone,
+            NextRun = record.Next,
+            IsPaused = record.Paused,
+            IsTriggered = record.Triggered,
+            Instances = count,
+            Runs = record.Runs,
+        };
+    }
+}

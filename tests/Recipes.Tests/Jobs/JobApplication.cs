@@ -1,0 +1,100 @@
+using System.Threading.Channels;
+using Coordination.Client;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>An attempt that lasts until the test completes it. It ignores its token, as a paused process does.</summary>
+internal sealed record JobAttempt(ScheduledJobContext Context, ICoordinationClient Client, CancellationToken Token)
+{
+    public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+}
+
+/// <summary>Hosts that share the job <c>report</c> and a fake clock.</summary>
+internal sealed class JobApplication : IAsyncDisposable
+{
+    public const string Name = "report";
+    public const string StatePath = "/scheduled-jobs/report/state";
+
+    public static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private readonly Channel<JobAttempt> _attempts = Channel.CreateUnbounded<JobAttempt>();
+    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<IHost> _hosts = [];
+
+    public FakeTimeProvider Time { get; } = new(Start);
+
+    public FakeLogCollector Log { get; } = new();
+
+    /// <summary>The number of attempts that have started and that the test has not taken.</summary>
+    public int Waiting => _attempts.Reader.Count;
+
+    public static async Task<ScheduledJobStatus> UntilAsync(ICoordinationClient client, Func<ScheduledJobStatus, bool> condition)
+    {
+        ScheduledJobStatus? job = null;
+        await Eventually.HoldsAsync(
+            async () => (job = await new ScheduledJobManager(client).GetAsync(Name)) is not null && condition(job),
+            Hang.Limit,
+            () => $"{job} {string.Join('\n', job?.Runs ?? [])}");
+        return job!;
+    }
+
+    public static Task UntilHealthAsync(IHost host, HealthStatus status, string text = "") => RecipeWorld.UntilAsync(
+        async () => (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["scheduled-jobs"] is var entry
+            && entry.Status == status && entry.Description!.Contains(text, StringComparison.Ordinal),
+        $"the check is {status}: {text}");
+
+    public async Task<IHost> StartAsync(
+        ICoordinationClient client, string cron = "0 2 * * *", Action<ScheduledJobOptions>? configure = null, TimeProvider? localClock = null)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Logging.AddProvider(new FakeLoggerProvider(Log));
+        builder.Services.AddSingleton(client).AddSingleton(localClock ?? TimeProvider.System);
+        Action<ScheduledJobOptions> defaults = options => (options.TimeProvider, options.GracePeriod) = (Time, TimeSpan.Zero);
+        new Builder(builder.Services).AddScheduledJobsHealthCheck().AddScheduledJob(Name, cron, RunAsync, defaults + configure);
+        IHost host = builder.Build();
+        _hosts.Add(host);
+        await host.StartAsync();
+        return host;
+
+        async Task RunAsync(ScheduledJobContext context, CancellationToken token)
+        {
+            var attempt = new JobAttempt(context, client, token);
+            _attempts.Writer.TryWrite(attempt);
+            await await Task.WhenAny(attempt.End.Task, _over.Task);
+        }
+    }
+
+    public Task<JobAttempt> NextAsync() => _attempts.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
+
+    /// <summary>Lets the next attempt return, and waits until that is recorded.</summary>
+    public async Task<ScheduledJobContext> CompleteNextAsync()
+    {
+        JobAttempt attempt = await NextAsync();
+        long token = attempt.Context.FencingToken;
+        attempt.End.SetResult();
+        await UntilAsync(attempt.Client, job => job.Runs.Any(run => run.FencingToken == token && run.Outcome == ScheduledJobOutcome.Succeeded));
+        return attempt.Context;
+    }
+
+    public Task UntilLoggedAsync(string text) =>
+        Eventually.HoldsAsync(() => Log.Text().Contains(text, StringComparison.Ordinal), Hang.Limit, Log.Text);
+
+    public async ValueTask DisposeAsync()
+    {
+        _over.SetResult();
+        foreach (IHost host in _hosts)
+        {
+            await host.StopAsync();
+            host.Dispose();
+        }
+    }
+
+    private sealed record Builder(IServiceCollection Services, object? ServiceKey = null) : ICoordinationBuilder;
+}

@@ -1,0 +1,88 @@
+using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class JobScheduleTests
+{
+    // The rules of Berlin, without depending on the machine's time zone database.
+    private static readonly TimeZoneInfo Berlin = TimeZoneInfo.CreateCustomTimeZone("Berlin", TimeSpan.FromHours(1), "Berlin", "CET", "CEST",
+    [
+        TimeZoneInfo.AdjustmentRule.CreateAdjustmentRule(
+            DateTime.MinValue.Date,
+            DateTime.MaxValue.Date,
+            TimeSpan.FromHours(1),
+            TimeZoneInfo.TransitionTime.CreateFloatingDateRule(DateTime.MinValue.AddHours(2), 3, 5, DayOfWeek.Sunday),
+            TimeZoneInfo.TransitionTime.CreateFloatingDateRule(DateTime.MinValue.AddHours(3), 10, 5, DayOfWeek.Sunday)),
+    ]);
+
+    [Theory]
+    [InlineData("30 2 * * *", "2027-03-27 00:00Z", "27 01:30, 28 01:00, 29 00:30")]
+    [InlineData("30 2 * * *", "2027-10-30 00:00Z", "30 00:30, 31 00:30, 01 01:30")]
+    [InlineData("30 * * * *", "2027-03-28 00:00Z", "28 00:30, 28 01:00, 28 01:30")]
+    [InlineData("30 * * * *", "2027-10-31 00:00Z", "31 00:30, 31 01:30, 31 02:30")]
+    public void Daylight_saving_neither_drops_nor_doubles_an_occurrence(string cron, string from, string expected)
+    {
+        JobSchedule schedule = JobSchedule.Parse(cron) with { Zone = Berlin };
+        List<DateTimeOffset> times = [schedule.After(DateTimeOffset.Parse(from, CultureInfo.InvariantCulture))!.Value];
+        while (times.Count < 3)
+            times.Add(schedule.After(times[^1])!.Value);
+
+        Assert.Equal(expected, string.Join(", ", times.Select(static time => $"{time:dd HH:mm}")));
+        for (DateTimeOffset now = times[0]; now <= times[^1]; now = now.AddSeconds(449.5))
+            Assert.Equal(times.Last(time => time <= now), schedule.Latest(times[0], now));
+    }
+
+    [Fact]
+    public void The_latest_of_a_billion_missed_occurrences_is_found()
+    {
+        DateTimeOffset last = DateTimeOffset.UnixEpoch.AddSeconds(1_000_000_000);
+
+        Assert.Equal(last, JobSchedule.Parse("* * * * * *").Latest(DateTimeOffset.UnixEpoch, last.AddMilliseconds(999)));
+        Assert.Equal(last, JobSchedule.Every(TimeSpan.FromSeconds(1)).Latest(DateTimeOffset.UnixEpoch, last));
+    }
+
+    [Theory]
+    [InlineData(" 0\t2  * * *\r\n")]
+    [InlineData("0\u00a02 * * *")]
+    public void White_space_does_not_change_a_schedule(string cron) => Assert.Equal("0 2 * * *", JobSchedule.Parse(cron).Text);
+
+    [Theory]
+    [InlineData("report", "", "five fields")]
+    [InlineData("report", "0 2 * *", "five fields")]
+    [InlineData("report", "00:05:00", "five fields")]
+    [InlineData("report", "0 0 2 * * ? 2030", "five fields")]
+    [InlineData("report", "0 24 * * *", "Hours")]
+    [InlineData("report", "@reboot", "five fields")]
+    [InlineData("report", "H 2 * * *", "H is not supported")]
+    [InlineData("report", "0 0 30 2 *", "matches no date")]
+    [InlineData("/jobs/report", "@daily", "slash")]
+    [InlineData("report ", "@daily", "white space")]
+    [InlineData("..", "@daily", "not a valid job name")]
+    [InlineData("taken", "@daily", "already registered")]
+    public void A_mistake_is_rejected_at_registration(string name, string cron, string reason)
+    {
+        ICoordinationBuilder builder = new ServiceCollection().AddCoordination("127.0.0.1:1").AddScheduledJob("taken", "@daily", Nothing);
+
+        Assert.Contains(reason, Assert.Throws<ArgumentException>(() => builder.AddScheduledJob(name, cron, Nothing)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(999)]
+    public void A_period_under_a_second_is_rejected(int milliseconds) =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => JobSchedule.Every(TimeSpan.FromMilliseconds(milliseconds)));
+
+    [Fact]
+    public void An_occurrence_is_not_repeated_after_the_servers_clock_is_set_back()
+    {
+        var rules = new JobRules(JobSchedule.Parse("@hourly"), skipsMissedRuns: false, "a");
+        DateTimeOffset start = DateTimeOffset.UnixEpoch;
+        JobRecord record = rules.Advance(rules.Create(start), start.AddHours(1), fencingToken: 1);
+        JobRecord resumed = record.WithEndedRun(record.Runs[0] with { Outcome = ScheduledJobOutcome.Succeeded }) with { Next = null };
+
+        Assert.Equal(start.AddHours(2), rules.Advance(resumed, start, fencingToken: 2).Next);
+    }
+
+    private static Task Nothing(ScheduledJobContext context, CancellationToken cancellationToken) => Task.CompletedTask;
+}

@@ -1,0 +1,110 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
+using static Coordination.Recipes.Tests.JobApplication;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class ScheduledJobFaultTests
+{
+    [Theory]
+    [InlineData(24)]
+    [InlineData(-24)]
+    public async Task The_servers_clock_decides_when_an_instances_clock_is_a_day_off(int hours)
+    {
+        var serverClock = new FakeTimeProvider(Start.AddHours(2).AddMilliseconds(-1));
+        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { TimeProvider = serverClock });
+        await using CoordinationClient client = Frozen.CreateClient(server.ConnectionString);
+        await using var app = new JobApplication();
+        var localClock = new OffsetTimeProvider(serverClock.GetUtcNow().AddHours(hours) - DateTimeOffset.UtcNow);
+        await app.StartAsync(client, configure: static options => options.TimeProvider = null, localClock: localClock);
+        await app.UntilLoggedAsync("clock differs from the servers'");
+
+        // The servers' clock stands still, so the instance keeps believing that the job is due and takes the lock in vain.
+        await RecipeWorld.UntilAsync(
+            async () => await client.ExistsAsync("/scheduled-jobs/report/running") is { Cversion: >= 6 }, "the lock was taken three times");
+        Assert.Empty((await UntilAsync(client, static _ => true)).Runs);
+
+        serverClock.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(Start.AddHours(2), (await app.CompleteNextAsync()).ScheduledTime);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_run_is_recorded_through_a_lost_reply_or_a_server_restart(bool restarts)
+    {
+        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { Port = LoopbackPort.Free() });
+        await using EmbeddedLink link = server.OpenLink();
+        await using CoordinationClient client = Frozen.CreateClient(link.ConnectionString + "/shop");
+        await using var app = new JobApplication();
+        await app.StartAsync(client);
+        app.Time.Advance(TimeSpan.FromHours(2));
+        JobAttempt attempt = await app.NextAsync();
+
+        Task fault = restarts ? server.KillAsync().AsTask() : link.LoseNextReplyAsync();
+        if (restarts)
+            await fault;
+        attempt.End.SetResult();
+        await (restarts ? server.RestartAsync().AsTask() : fault).WaitAsync(Hang.Limit);
+
+        await app.UntilLoggedAsync(": Succeeded.");
+        app.Time.Advance(TimeSpan.FromDays(1));
+        Assert.Equal(Start.AddHours(26), (await app.CompleteNextAsync()).ScheduledTime);
+    }
+
+    [Fact]
+    public void A_start_whose_reply_was_lost_is_recognized()
+    {
+        var rules = new JobRules(JobSchedule.Parse("@hourly"), skipsMissedRuns: false, "a");
+        JobRecord started = rules.Advance(rules.Create(Start), Start.AddHours(1), fencingToken: 7);
+        JobRecord stored = JobRecord.Parse(new("/state", started.ToBytes(), default));
+
+        Assert.Same(stored, rules.Advance(stored, Start.AddHours(1), fencingToken: 7));
+        Assert.Equal(started.Runs[0], stored.RunOf(7));
+    }
+
+    [Theory]
+    [InlineData("""{"version":2,"schedule":"0 2 * * *","runs":[]}""")]
+    [InlineData("""{"version":1,"schedule":"0 2 * * *","runs":[null]}""")]
+    [InlineData("""{"version":1,"schedule":"0 2 * * *"}""")]
+    [InlineData("")]
+    public async Task An_unreadable_record_is_reported_and_left_alone_until_it_is_deleted(string text)
+    {
+        await using var world = new EmbeddedWorld();
+        ICoordinationClient client = await world.ConnectAsync();
+        await client.CreateOrSetAsync(StatePath, text);
+        await using var app = new JobApplication();
+        var localClock = new ObservedTimeProvider();
+
+        IHost host = await app.StartAsync(client, localClock: localClock);
+
+        await UntilHealthAsync(host, HealthStatus.Degraded, "is not a job record of format 1");
+        Assert.Contains("delete the znode", (await new ScheduledJobManager(client).ListAsync()).Single().Problem, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<InvalidDataException>(() => new ScheduledJobManager(client).PauseAsync(Name));
+        Assert.Equal(text, (await client.TryGetAsync(StatePath))!.ReadText());
+        await client.DeleteAsync(StatePath);
+        await localClock.AdvanceUntilAsync(UntilHealthAsync(host, HealthStatus.Healthy), TimeSpan.FromMilliseconds(500));
+        Assert.Single(app.Log.Problems());
+    }
+
+    [Fact]
+    public async Task A_job_whose_attempt_cannot_be_recorded_does_not_run()
+    {
+        await using var world = new EmbeddedWorld();
+        ICoordinationClient client = await world.ConnectAsync();
+        await using var app = new JobApplication();
+        IHost host = await app.StartAsync(client);
+        await UntilAsync(client, static _ => true);
+        await client.SetAclAsync(StatePath, [new Acl(Permissions.Read, "world", "anyone")]);
+
+        app.Time.Advance(TimeSpan.FromHours(2));
+
+        await UntilHealthAsync(host, HealthStatus.Degraded, "NoAuth");
+        Assert.Equal(0, app.Waiting);
+    }
+}
