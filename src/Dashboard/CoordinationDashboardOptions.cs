@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
@@ -16,7 +17,7 @@ public sealed class CoordinationDashboardOptions
     public string? ReadPolicy { get; set; }
 
     /// <summary>
-    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to create, change and delete znodes. If it is
+    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to edit znodes and control jobs. If it is
     /// <see langword="null"/>, the dashboard is read-only.
     /// </summary>
     public string? WritePolicy { get; set; }
@@ -40,6 +41,9 @@ public sealed class CoordinationDashboardOptions
     /// </remarks>
     public IList<string> ElectionPaths { get; } = ["/leaders"];
 
+    /// <summary>Gets or sets the parent path of all scheduled jobs. The default is <c>/scheduled-jobs</c>.</summary>
+    public string JobsPath { get; set; } = ScheduledJobOptions.DefaultBasePath;
+
     /// <summary>
     /// Gets or sets a function that checks a value before it is saved. It receives the path and the text, and returns the reason to reject
     /// the value, or <see langword="null"/> to accept it. It is also called while the user types, and for each value that a rollback writes.
@@ -50,7 +54,7 @@ public sealed class CoordinationDashboardOptions
     internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
     internal string? Violation() => (
-        from path in (string[])[ConfigurationPath, ServicesPath, .. ElectionPaths]
+        from path in (string[])[ConfigurationPath, ServicesPath, JobsPath, .. ElectionPaths]
         let reason = ZnodePath.Violation(path)
         where reason is not null
         select $"The dashboard path '{path}' is not a valid znode path: {reason}.").FirstOrDefault();

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Coordination.Client;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -15,7 +16,6 @@ internal sealed class DashboardBackend
 
     private readonly Dictionary<string, Func<ViewRequest, CancellationToken, Task<JsonObject?>>> _views;
     private readonly IdleCache<SharedRead> _reads;
-    private readonly ZnodeEditor _editor;
     private readonly BackgroundWork _work;
 
     public DashboardBackend(IServiceProvider services, CoordinationDashboardOptions options)
@@ -32,13 +32,16 @@ internal sealed class DashboardBackend
         var searches = new SearchViews(reader, _work, options.ConfigurationPath);
         var znodes = new ZnodeViews(reader, _work);
         var history = new HistoryViews(Client, options.ConfigurationPath);
-        _editor = new(Client, options.ConfigurationPath, options.Validate, logger, _reads.Clear);
+        var jobs = new ScheduledJobManager(Client, options.JobsPath);
+        Editor = new(Client, options.ConfigurationPath, options.Validate, logger, _reads.Clear);
+        Jobs = new(jobs, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)
         {
             ["locks"] = (request, token) => recipes.QueuesAsync(request, elections: false, token),
             ["elections"] = (request, token) => recipes.QueuesAsync(request, elections: true, token),
             ["services"] = recipes.ServicesAsync,
             ["configuration"] = searches.ConfigurationAsync,
+            ["jobs"] = new JobViews(jobs).JobsAsync,
             ["history"] = history.HistoryAsync,
             ["revision"] = history.RevisionAsync,
             ["search"] = searches.SearchAsync,
@@ -50,24 +53,29 @@ internal sealed class DashboardBackend
 
     public ICoordinationClient Client { get; }
 
+    public ZnodeEditor Editor { get; }
+
+    public JobEditor Jobs { get; }
+
     /// <returns>The latest result, or null while the first read is still running.</returns>
     public Task<ReadResult?> ReadAsync(ViewRequest request)
     {
         if (!_views.TryGetValue(request.View, out var view))
             throw new RefusalException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
-        // Each status probe opens a connection to every server, and the history reads the whole configuration to find a gap.
-        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "history" ? 800 : 80);
+        // Each status probe opens a connection to every server, the history reads the whole configuration to find a gap, and the list of
+        // jobs reads every job.
+        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "history" or "jobs" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }
 
     public async Task<JsonObject> WriteAsync(
-        Func<ZnodeEditor, ZnodeChange, CancellationToken, Task<JsonObject>> apply, ZnodeChange change, CancellationToken aborted)
+        Func<DashboardBackend, ZnodeChange, CancellationToken, Task<JsonObject>> apply, ZnodeChange change, CancellationToken aborted)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(aborted, _work.Stopping);
         try
         {
-            return await apply(_editor, change, cancellation.Token);
+            return await apply(this, change, cancellation.Token);
         }
         catch (CoordinationException e)
         {

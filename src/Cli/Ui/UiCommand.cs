@@ -23,7 +23,7 @@ internal sealed class UiCommand : CliCommand
         DefaultValueFactory = static _ => DefaultPort,
     };
 
-    private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow creating, editing and deleting znodes." };
+    private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow editing znodes and controlling jobs." };
     private readonly Option<string> _configuration = PathOption("--config-path", "The path at which the configuration page opens.", "/config");
     private readonly Option<string> _services = PathOption("--services-path", "The parent path of all services.", "/services");
 
@@ -33,9 +33,11 @@ internal sealed class UiCommand : CliCommand
         HelpName = "path",
     };
 
+    private readonly Option<string> _jobs = PathOption("--jobs-path", "The parent path of all scheduled jobs.", "/scheduled-jobs");
+
     public UiCommand()
         : base("ui", "Serve the dashboard on this machine.", "coordination ui", "coordination ui --port 9000 --allow-writes") =>
-        AddAll(_port, _allowWrites, _configuration, _services, _elections);
+        AddAll(_port, _allowWrites, _configuration, _services, _elections, _jobs);
 
     public override string Remarks =>
         "The dashboard runs until you press Ctrl+C. Every user of this machine can open it, and it uses your credentials.";
@@ -91,12 +93,14 @@ internal sealed class UiCommand : CliCommand
         string configuration = call.ResolvePath(call.Get(_configuration)!).Value;
         string services = call.ResolvePath(call.Get(_services)!).Value;
         List<string> elections = [.. (call.Get(_elections) ?? []).Select(path => call.ResolvePath(path).Value)];
+        string jobs = call.ResolvePath(call.Get(_jobs)!).Value;
         return options =>
         {
             options.WritePolicy = call.Get(_allowWrites) ? WritePolicy : null;
             options.ConfigurationPath = configuration;
             options.ServicesPath = services;
             elections.ForEach(options.ElectionPaths.Add);
+            options.JobsPath = jobs;
         };
     }
 

@@ -5,13 +5,14 @@ import { h, hasSelection, update } from './dom.js';
 import { ensemble } from './ensemble.js';
 import { duration, setClock, text } from './format.js';
 import { history } from './history.js';
+import { jobs } from './jobs.js';
 import { elections, locks } from './locks.js';
 import { current } from './route.js';
 import { services } from './services.js';
 import { badge, button, empty } from './widgets.js';
 import { search, znodes } from './znodes.js';
 
-const pages = new Map(Object.entries({ locks, elections, services, configuration, history, znodes, search, ensemble }));
+const pages = new Map(Object.entries({ locks, elections, services, jobs, configuration, history, znodes, search, ensemble }));
 const interval = 1000;
 const loadingInterval = 100;
 const staleAfter = 5000;

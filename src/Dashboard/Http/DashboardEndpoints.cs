@@ -22,11 +22,14 @@ internal sealed class DashboardEndpoints(IServiceProvider services, Coordination
         group.MapGet("/", Guarded(EmbeddedAssets.SendPageAsync));
         group.MapGet("/assets/{asset}", Guarded(EmbeddedAssets.SendAssetAsync));
         group.MapGet("/api/{view}", Guarded(ReadAsync));
-        group.MapPost("/api/check", Write(static (editor, change, token) => editor.CheckAsync(change, token)));
-        group.MapPost("/api/save", Write(static (editor, change, token) => editor.SaveAsync(change, token)));
-        group.MapPost("/api/delete", Write(static (editor, change, token) => editor.DeleteAsync(change, token)));
-        group.MapPost("/api/rollback", Write(static (editor, change, token) => editor.RollBackAsync(change, token)));
-        group.MapPost("/api/purge", Write(static (editor, change, token) => editor.PurgeAsync(change, token)));
+        group.MapPost("/api/check", Write(static (backend, change, token) => backend.Editor.CheckAsync(change, token)));
+        group.MapPost("/api/save", Write(static (backend, change, token) => backend.Editor.SaveAsync(change, token)));
+        group.MapPost("/api/delete", Write(static (backend, change, token) => backend.Editor.DeleteAsync(change, token)));
+        group.MapPost("/api/rollback", Write(static (backend, change, token) => backend.Editor.RollBackAsync(change, token)));
+        group.MapPost("/api/purge", Write(static (backend, change, token) => backend.Editor.PurgeAsync(change, token)));
+        group.MapPost("/api/jobs/trigger", Write(static (backend, change, token) => backend.Jobs.TriggerAsync(change, token)));
+        group.MapPost("/api/jobs/pause", Write(static (backend, change, token) => backend.Jobs.PauseAsync(change, token)));
+        group.MapPost("/api/jobs/resume", Write(static (backend, change, token) => backend.Jobs.ResumeAsync(change, token)));
     }
 
     private static async Task SendAsync(HttpContext context, Action<Utf8JsonWriter> write)
@@ -81,7 +84,7 @@ internal sealed class DashboardEndpoints(IServiceProvider services, Coordination
         });
     }
 
-    private RequestDelegate Write(Func<ZnodeEditor, ZnodeChange, CancellationToken, Task<JsonObject>> apply) => Guarded(async context =>
+    private RequestDelegate Write(Func<DashboardBackend, ZnodeChange, CancellationToken, Task<JsonObject>> apply) => Guarded(async context =>
     {
         await _guard.RequireWriterAsync(context);
         ZnodeChange change = await ZnodeChange.ReadAsync(context);

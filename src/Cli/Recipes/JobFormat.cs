@@ -1,0 +1,65 @@
+using System.Globalization;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>Formats scheduled jobs as tables and as JSON.</summary>
+internal static class JobFormat
+{
+    public const string LocationHint = "If the application uses a chroot, add it to --server. If it sets BasePath, pass --path.";
+
+    public static readonly string[] Headers = ["Job", "Schedule", "State", "Next run", "Last run", "Outcome", "Duration", "Error"];
+
+    public static readonly string[] RunHeaders = ["Scheduled", "Attempt", "Instance", "Started", "Outcome", "Duration", "Error"];
+
+    public static string?[] Row(ScheduledJobStatus job) =>
+        [job.Name, Schedule(job), State(job), Time(job.NextRun), .. job.Runs is [var last, ..] ? Cells(last) : new string?[4]];
+
+    public static string?[] RunRow(ScheduledJobRun run) =>
+        [Time(run.ScheduledTime) + (run.IsManual ? " (manual)" : ""), $"{run.Attempt}", run.Instance, .. Cells(run)];
+
+    public static string[] Summary(ScheduledJobStatus job) =>
+    [
+        $"Job:        {job.Name}",
+        $"Schedule:   {Schedule(job)}",
+        $"State:      {State(job)}",
+        $"Instances:  {job.Instances}",
+        $"Next run:   {Time(job.NextRun) ?? "none"}",
+    ];
+
+    public static object Json(ScheduledJobStatus job) => new
+    {
+        job.Name,
+        job.Path,
+        job.Schedule,
+        job.TimeZone,
+        NextRun = Time(job.NextRun),
+        Paused = job.IsPaused,
+        Triggered = job.IsTriggered,
+        job.Instances,
+        job.Problem,
+        Runs = job.Runs.Select(static run => new
+        {
+            Scheduled = Time(run.ScheduledTime),
+            run.Attempt,
+            Manual = run.IsManual,
+            Started = Time(run.StartTime),
+            DurationMs = run.Duration?.TotalMilliseconds,
+            run.Outcome,
+            run.Error,
+            run.Instance,
+            FencingToken = run.FencingToken.ToString(CultureInfo.InvariantCulture),
+        }),
+    };
+
+    private static string?[] Cells(ScheduledJobRun run) =>
+        [Time(run.StartTime), run.Outcome.ToString().ToLowerInvariant(), run.Duration is { } took ? Formats.Duration(took) : null, run.Error];
+
+    private static string? Time(DateTimeOffset? time) => time is { } value ? Formats.Time(value) : null;
+
+    private static string Schedule(ScheduledJobStatus job) => job.TimeZone is null ? job.Schedule : $"{job.Schedule} ({job.TimeZone})";
+
+    private static string State(ScheduledJobStatus job) => job.Problem is not null
+        ? "unreadable"
+        : (job.IsPaused ? "paused" : "active") + (job.IsTriggered ? ", triggered" : "") + (job.Instances == 0 ? ", no instances" : "");
+}

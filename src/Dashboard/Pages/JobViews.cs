@@ -1,0 +1,43 @@
+using System.Text.Json.Nodes;
+using Coordination.Recipes;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The scheduled jobs. With an item, the view shows that one job with its history.</summary>
+internal sealed class JobViews(ScheduledJobManager jobs)
+{
+    public async Task<JsonObject?> JobsAsync(ViewRequest request, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ScheduledJobStatus> all = await jobs.ListAsync(cancellationToken);
+        ScheduledJobStatus[] shown = [.. all.Where(job => request.Item is { } name ? job.Name == name : request.Matches(job.Name))];
+        return new()
+        {
+            ["root"] = jobs.BasePath.Value,
+            ["list"] = request.PageOf(shown).ToJson(job => Describe(job, request.Item is null ? job.Runs.Take(1) : job.Runs)),
+        };
+    }
+
+    private static JsonObject Describe(ScheduledJobStatus job, IEnumerable<ScheduledJobRun> runs) => new()
+    {
+        ["path"] = job.Path.Value,
+        ["name"] = job.Name,
+        ["schedule"] = ViewJson.Clip(job.Schedule),
+        ["timeZone"] = job.TimeZone,
+        ["next"] = job.NextRun?.ToUnixTimeMilliseconds(),
+        ["isPaused"] = job.IsPaused,
+        ["isTriggered"] = job.IsTriggered,
+        ["instances"] = job.Instances,
+        ["problem"] = job.Problem,
+        ["runs"] = ViewJson.List(runs.Select(static run => new JsonObject
+        {
+            ["scheduled"] = run.ScheduledTime.ToUnixTimeMilliseconds(),
+            ["started"] = run.StartTime.ToUnixTimeMilliseconds(),
+            ["attempt"] = run.Attempt,
+            ["isManual"] = run.IsManual,
+            ["instance"] = ViewJson.Clip(run.Instance),
+            ["outcome"] = run.Outcome.ToString(),
+            ["duration"] = run.Duration?.TotalMilliseconds,
+            ["error"] = run.Error,
+        })),
+    };
+}

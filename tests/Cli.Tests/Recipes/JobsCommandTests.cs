@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Coordination.Client;
+
+namespace Coordination.Cli.Tests.Recipes;
+
+public sealed class JobsCommandTests
+{
+    /// <summary>A record in format 1, which every later release must read.</summary>
+    private const string Record = """
+        {"version":1,"schedule":"0 2 * * *","timeZone":"Europe/Berlin","next":"2030-01-02T01:00:00+00:00","last":"2030-01-01T01:00:00+00:00",
+        "paused":false,"triggered":false,"losses":0,"runs":[{"scheduledTime":"2030-01-01T01:00:00+00:00","attempt":1,
+        "startTime":"2030-01-01T01:00:00.05+00:00","instance":"web/7","fencingToken":9007199254740993,"outcome":"Failed","isManual":false,
+        "duration":"00:03:20","error":"IOException: \u001b[31mfull"}]}
+        """;
+
+    [Fact]
+    public async Task Jobs_shows_the_last_and_next_run_and_warns_of_an_unreadable_job()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        (await tool.RunAsync("jobs")).Expect(ExitCodes.Success, "chroot");
+        await tool.Client.CreateOrSetAsync("/scheduled-jobs/report/state", Record);
+        await tool.Client.CreateOrSetAsync("/scheduled-jobs/spoiled/state", "{");
+
+        string[] lines = (await tool.RunAsync("jobs", "list")).Expect(ExitCodes.Success, "/scheduled-jobs/spoiled/state").Lines;
+        JsonElement run = (await tool.SucceedAsync("jobs", "report", "--json")).Json.GetProperty("runs")[0];
+
+        Assert.Equal(
+            @"report 0 2 * * * (Europe/Berlin) active, no instances 2030-01-02T01:00:00.000Z 2030-01-01T01:00:00.050Z failed 3m 20s IOException: \x1b[31mfull",
+            string.Join(' ', lines[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)));
+        Assert.Contains("unreadable", lines[2], StringComparison.Ordinal);
+        Assert.Equal(("9007199254740993", "failed"), (run.GetProperty("fencingToken").GetString(), run.GetProperty("outcome").GetString()));
+        Assert.Contains("web/7", (await tool.SucceedAsync("jobs", "show", "report")).Lines[^1], StringComparison.Ordinal);
+        (await tool.RunAsync("jobs", "pause", "spoiled")).Expect(ExitCodes.DataRefused, "delete the znode");
+    }
+
+    [Fact]
+    public async Task A_change_is_stored_and_a_wrong_name_changes_nothing()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await tool.Client.CreateOrSetAsync("/own/report/state", Record);
+
+        (await tool.RunAsync("jobs", "pause", "report", "--path", "/own/")).Expect(ExitCodes.Success, "No running instance");
+        await tool.SucceedAsync("jobs", "--path", "own", "trigger", "report");
+        Assert.Contains("paused, triggered", (await tool.SucceedAsync("jobs", "--path", "/own")).Lines[1], StringComparison.Ordinal);
+        Assert.False((await tool.SucceedAsync("jobs", "resume", "report", "--path", "/own", "--json")).Json.GetProperty("paused").GetBoolean());
+
+        (await tool.RunAsync("jobs", "trigger", "report")).Expect(ExitCodes.NotFound, "no job 'report' under /scheduled-jobs");
+        (await tool.RunAsync("jobs", "trigger", "/own/report")).Expect(ExitCodes.Usage, "without a path");
+        Assert.Null(await tool.Client.ExistsAsync("/scheduled-jobs"));
+    }
+}
