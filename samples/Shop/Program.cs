@@ -9,6 +9,7 @@ builder.AddCoordination()
     .AddConfiguration("/config/shop")
     .AddLiveOptions<Prices>("Prices")
     .AddElectedService<PriceAnnouncer>("/leaders/prices")
+    .AddScheduledJob<SalesReport>("sales-report", "* * * * *")
     .AddServiceRegistration("shop")
     .AddServiceDirectory()
     .AddHealthCheck();
