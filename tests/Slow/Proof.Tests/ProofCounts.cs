@@ -14,6 +14,9 @@ internal static class ProofCounts
     /// <summary>How long 16 contenders compete while workers and the server are killed.</summary>
     public static TimeSpan MutualExclusion => TimeSpan.FromSeconds(ProofScale.Of(quick: 10, middle: 10, full: 60));
 
+    /// <summary>How long a one-second job runs while workers and servers fail. At least one fault of each kind happens.</summary>
+    public static TimeSpan ScheduledJobs => TimeSpan.FromSeconds(ProofScale.Of(quick: 10, middle: 40, full: 300));
+
     /// <summary>Pauses of workers, every other one longer than the session timeout.</summary>
     public static int Pauses => ProofScale.Of(quick: 4, middle: 8, full: 110);
 
