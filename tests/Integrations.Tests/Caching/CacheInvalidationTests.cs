@@ -229,6 +229,20 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
         await denied.WaitUntilCachingAsync();
     }
 
+    [Fact]
+    public async Task A_removal_does_not_copy_an_ACL_whose_password_hashes_are_masked()
+    {
+        await using var instance = new CacheInstance(Address, client: UseCredentials);
+        await instance.WaitUntilCachingAsync();
+        Acl creator = Assert.Single((await instance.Client.GetAclAsync("/cache/all")).Entries);
+        await instance.Client.SetAclAsync("/cache/all", [creator with { Permissions = Permissions.Read | Permissions.Write }]);
+
+        var error = await Assert.ThrowsAsync<CoordinationException>(() => instance.Cache.RemoveAsync("a").AsTask());
+
+        Assert.Contains("ADMIN", error.Message, StringComparison.Ordinal);
+        Assert.Equal("all", Assert.Single((await instance.Client.GetChildrenAsync("/cache")).Names));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

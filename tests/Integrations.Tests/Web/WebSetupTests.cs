@@ -5,6 +5,8 @@ using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc.ApplicationModels;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -49,6 +51,21 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
         Assert.Contains("only on controllers", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_attribute_on_a_method_of_a_page_or_hub_stops_the_start(bool isHub)
+    {
+        // The controller stands in for the page model or hub, because one of its methods has the attribute.
+        TypeInfo handlers = typeof(OrdersController).GetTypeInfo();
+        object metadata = isHub ? new HubMetadata(handlers) : new CompiledPageActionDescriptor { HandlerTypeInfo = handlers };
+        await using WebApplication app = Build();
+        app.MapGet("/{id}", static (int id) => id).WithMetadata(metadata);
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
+        Assert.Contains("OrdersController.Move has [RequireLock]", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
