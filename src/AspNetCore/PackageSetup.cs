@@ -1,9 +1,13 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -45,6 +49,13 @@ internal sealed class PackageSetup : IStartupFilter
                 + $"Call .RequireLock(\"{attribute.Template}\") on the endpoint instead.");
         }
 
+        if (FindLockedPageOrHubMethod(metadata) is { } method)
+        {
+            throw new InvalidOperationException(
+                $"{method.DeclaringType?.Name}.{method.Name} has [RequireLock], which works only on controllers. "
+                + "Acquire the lock in the method instead.");
+        }
+
         // MVC stores endpoint filters on the action, so two routes to one action would both run the filters of the last.
         if (metadata.GetMetadata<EndpointLockFilter>() is not null && metadata.GetMetadata<ControllerActionDescriptor>() is not null)
         {
@@ -59,5 +70,13 @@ internal sealed class PackageSetup : IStartupFilter
                 $"RequireLock cannot protect the endpoint '{endpoint.DisplayName}', because it does not run endpoint filters. "
                 + "Acquire the lock in its handler instead.");
         }
+    }
+
+    /// <summary>Razor Pages and SignalR do not copy the attributes of their methods to the endpoint's metadata.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A trimmed method cannot run, so it needs no lock.")]
+    private static MethodInfo? FindLockedPageOrHubMethod(EndpointMetadataCollection metadata)
+    {
+        Type? type = metadata.GetMetadata<HubMetadata>()?.HubType ?? metadata.GetMetadata<CompiledPageActionDescriptor>()?.HandlerTypeInfo;
+        return type is null ? null : Array.Find(type.GetMethods(), static method => Attribute.IsDefined(method, typeof(RequireLockAttribute)));
     }
 }
