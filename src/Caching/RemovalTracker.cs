@@ -100,6 +100,16 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
         try
         {
             ZnodeAcl acl = await client.GetAclAsync(PathOf(Buckets.All), cancellationToken).ConfigureAwait(false);
+            if (acl.Entries.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true))
+            {
+                // No password matches a masked hash, so the copy would lock those users out of the bucket permanently.
+                throw new CoordinationException(
+                    ErrorCode.NoAuth,
+                    $"Cannot copy the ACL of {acl.Path} to {PathOf(bucket)}, because the server masks its password hashes. "
+                    + $"Grant this client the ADMIN permission on {acl.Path}.",
+                    acl.Path);
+            }
+
             await client.CreateAsync(PathOf(bucket), default, new() { Acl = acl.Entries }, cancellationToken).ConfigureAwait(false);
         }
         catch (ZnodeNotFoundException)
