@@ -5,7 +5,8 @@ await using EmbeddedServer server = await EmbeddedServer.StartAsync();
 WebApplication[] instances = [await StartAsync("red"), await StartAsync("green"), await StartAsync("blue")];
 
 HostApplicationBuilder caller = Host.CreateEmptyApplicationBuilder(new());
-caller.Services.AddCoordination(server.ConnectionString).AddServiceDirectory();
+caller.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
+caller.AddCoordination().AddServiceDirectory();
 caller.Services.AddHttpClient("colours", static http => http.BaseAddress = new("https+http://colours")).AddCoordinationServiceDiscovery();
 using IHost host = caller.Build();
 HttpClient colours = host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("colours");
@@ -25,10 +26,10 @@ async Task<WebApplication> StartAsync(string colour)
     WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
     builder.Logging.ClearProviders();
     builder.WebHost.UseUrls("http://127.0.0.1:0");
+    builder.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
 
     // The registration finds the port by itself. Outside Development, a loopback address is registered only if you set it.
-    builder.Services.AddCoordination(server.ConnectionString)
-        .AddServiceRegistration("colours", static options => options.Address = "127.0.0.1");
+    builder.AddCoordination().AddServiceRegistration("colours", static options => options.Address = "127.0.0.1");
     WebApplication app = builder.Build();
     app.MapGet("/colour", () => colour);
     await app.StartAsync();

@@ -38,15 +38,12 @@ await using EmbeddedEnsemble? ensemble = startedEnsemble;
 string server = connect ?? ensemble?.ConnectionString ?? embedded!.ConnectionString;
 
 var identity = new BoardIdentity();
+builder.Configuration["ConnectionStrings:Coordination"] = server;
 builder.Configuration.AddCoordination(server, BoardSettings.Root, source => source.Optional = true);
 builder.Services.AddCoordinationLiveOptions();
 builder.Services.Configure<BoardSettings>(builder.Configuration.GetSection("Board"));
-builder.Services
-    .AddCoordination(options =>
-    {
-        options.ConnectionString = server;
-        options.SessionTimeout = TimeSpan.FromSeconds(6);
-    })
+builder.Services.Configure<CoordinationOptions>(static options => options.SessionTimeout = TimeSpan.FromSeconds(6));
+builder.AddCoordination()
     .AddLocks(BoardLock.BasePath, options => options.Identity = identity.Id)
     .AddElectedService<BoardLeader>(BoardLeader.ElectionPath, options => options.ParticipantId = identity.Id)
     .AddServiceRegistration(BoardIdentity.Service, options =>
