@@ -7,7 +7,8 @@ await using EmbeddedServer server = await EmbeddedServer.StartAsync();
 WebApplication[] instances = [await StartAsync("red"), await StartAsync("green"), await StartAsync("blue")];
 
 HostApplicationBuilder caller = Host.CreateEmptyApplicationBuilder(new());
-caller.Services.AddCoordination(server.ConnectionString).AddServiceDiscovery();
+caller.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
+caller.AddCoordination().AddServiceDiscovery();
 caller.Services.AddHttpClient("colours", static http => http.BaseAddress = new("http://colours")).AddServiceDiscovery();
 using IHost host = caller.Build();
 HttpClient colours = host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("colours");
@@ -28,9 +29,10 @@ async Task<WebApplication> StartAsync(string colour)
     WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
     builder.Logging.ClearProviders();
     builder.WebHost.UseUrls("http://127.0.0.1:0");
+    builder.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
 
     // The registration finds the port by itself. Outside Development, a loopback address is registered only if you set it.
-    builder.Services.AddCoordination(server.ConnectionString).AddServiceDiscovery()
+    builder.AddCoordination().AddServiceDiscovery()
         .AddServiceRegistration("colours", static options => options.Address = "127.0.0.1");
     WebApplication app = builder.Build();
     app.MapGet("/colour", () => colour);
