@@ -2,6 +2,7 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
@@ -55,6 +56,62 @@ public sealed class ScheduledJobFaultTests
         await app.UntilLoggedAsync(": Succeeded.");
         app.Time.Advance(TimeSpan.FromDays(1));
         Assert.Equal(Start.AddHours(26), (await app.CompleteNextAsync()).ScheduledTime);
+    }
+
+    [Fact]
+    public async Task A_run_that_fails_after_the_stop_signal_is_left_for_another_instance()
+    {
+        await using var world = new EmbeddedWorld();
+        ICoordinationClient client = await world.ConnectAsync();
+        await using var app = new JobApplication();
+        IHost host = await app.StartAsync(client, configure: static options => options.GracePeriod = Hang.Limit);
+        app.Time.Advance(TimeSpan.FromHours(2));
+        JobAttempt attempt = await app.NextAsync();
+
+        // SIGTERM cancels ApplicationStopping before the host stops any service.
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        attempt.End.SetException(new OperationCanceledException());
+
+        Assert.Equal(ScheduledJobOutcome.Interrupted, (await UntilAsync(client, static job => job.Instances == 0)).Runs.Single().Outcome);
+        await app.StartAsync(client);
+        ScheduledJobContext repeat = await app.CompleteNextAsync();
+        Assert.Equal((Start.AddHours(2), 2), (repeat.ScheduledTime, repeat.Attempt));
+    }
+
+    [Fact]
+    public async Task A_job_that_waits_because_the_servers_clock_was_ahead_is_reported()
+    {
+        await using var world = new EmbeddedWorld();
+        ICoordinationClient client = await world.ConnectAsync();
+        await client.CreateOrSetAsync(StatePath, """
+            {"version":1,"schedule":"@hourly","timeZone":"UTC","next":"2030-01-02T01:00:00+00:00","last":"2030-01-02T00:00:00+00:00","runs":[]}
+            """);
+        await using var app = new JobApplication();
+
+        IHost host = await app.StartAsync(client, "@hourly");
+
+        await UntilHealthAsync(host, HealthStatus.Degraded, "2030-01-02 00:00:00Z is in the future");
+        await app.UntilLoggedAsync($"delete {StatePath}");
+        app.Time.Advance(TimeSpan.FromHours(25));
+        Assert.Equal(Start.AddHours(25), (await app.CompleteNextAsync()).ScheduledTime);
+        await UntilHealthAsync(host, HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task A_missed_occurrence_that_a_new_schedule_drops_is_logged()
+    {
+        await using var world = new EmbeddedWorld();
+        ICoordinationClient client = await world.ConnectAsync();
+        await using var app = new JobApplication();
+        IHost old = await app.StartAsync(client);
+        await UntilAsync(client, static _ => true);
+        await old.StopAsync();
+        app.Time.Advance(TimeSpan.FromHours(3));
+
+        await app.StartAsync(client, "0 2,14 * * *");
+
+        await app.UntilLoggedAsync("missed its occurrences from 2030-01-01 02:00:00Z");
+        Assert.Empty((await UntilAsync(client, static job => job.NextRun == Start.AddHours(14))).Runs);
     }
 
     [Fact]
