@@ -3,6 +3,7 @@ using Coordination.Protocol;
 using Coordination.Recipes;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -124,7 +125,13 @@ public static class CoordinationJobsBuilderExtensions
             RecipeContext context = services.Recipes(key);
             ScheduledJobOptions options = services.OptionsNamed<ScheduledJobOptions>(own);
             var store = new JobStore(context, new ZnodePath(options.BasePath) / name);
-            var executor = new JobExecutor(context, store, options.GracePeriod, services.GetRequiredService<IServiceScopeFactory>(), job);
+            var executor = new JobExecutor(
+                context,
+                store,
+                options.GracePeriod,
+                services.GetRequiredService<IServiceScopeFactory>(),
+                services.GetService<IHostApplicationLifetime>(),
+                job);
             return new JobRunner(context, store, schedule with { Zone = options.TimeZone }, options, services.OptionsNamed<LockOptions>(locks), executor);
         });
         builder.Services.AddSingleton(services => services.GetRequiredKeyedService<JobRunner>(own));

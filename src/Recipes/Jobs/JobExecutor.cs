@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Coordination.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes;
 
@@ -10,6 +11,7 @@ internal sealed class JobExecutor(
     JobStore store,
     TimeSpan gracePeriod,
     IServiceScopeFactory scopes,
+    IHostApplicationLifetime? lifetime,
     Func<ScheduledJobContext, CancellationToken, Task> job)
 {
     private static readonly ActivitySource Activities = new(CoordinationDiagnostics.ActivitySourceName);
@@ -92,9 +94,11 @@ internal sealed class JobExecutor(
         if (work.IsCancellationRequested || holder.HandleLostToken.IsCancellationRequested)
             return (ScheduledJobOutcome.Interrupted, error is OperationCanceledException ? null : error);
 
-        // During shutdown, a failure is likely to come from a dependency that has already stopped.
+        // During shutdown, a failure is likely to come from a dependency that has already stopped. The job can observe
+        // ApplicationStopping before the linked token is canceled.
+        bool isStopping = stopping.IsCancellationRequested || lifetime?.ApplicationStopping.IsCancellationRequested == true;
         return (error is null ? ScheduledJobOutcome.Succeeded
-            : stopping.IsCancellationRequested ? ScheduledJobOutcome.Interrupted
+            : isStopping ? ScheduledJobOutcome.Interrupted
             : ScheduledJobOutcome.Failed, error);
     }
 

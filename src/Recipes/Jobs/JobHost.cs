@@ -6,9 +6,10 @@ namespace Coordination.Recipes;
 /// Runs all jobs of an application. They start after every hosted service, such as one that migrates a database, and stop together before
 /// the first one does.
 /// </summary>
-internal sealed class JobHost(IEnumerable<JobRunner> runners) : IHostedLifecycleService, IDisposable
+internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLifetime lifetime) : IHostedLifecycleService, IDisposable
 {
-    private readonly CancellationTokenSource _stop = new();
+    // After a stop signal, other services can take a long time before the host calls StoppingAsync here.
+    private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
     private (JobRunner Runner, Task Loop)[] _running = [];
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
