@@ -45,4 +45,9 @@ internal static partial class JobLog
     [LoggerMessage(3710, LogLevel.Warning,
         "Job {Job} did not stop within the host's shutdown timeout. Its occurrence is repeated after this instance's session ends.")]
     public static partial void JobLate(this ILogger logger, string job);
+
+    [LoggerMessage(3711, LogLevel.Warning,
+        "Job {Job} waits because its last occurrence {Last:u} is in the future. Synchronize the servers' clocks. "
+        + "To restart the schedule now, delete {Path}.")]
+    public static partial void JobAhead(this ILogger logger, string job, DateTimeOffset? last, string path);
 }

@@ -27,6 +27,7 @@ internal sealed class JobRunner
     private DateTimeOffset? _testStart;
     private bool _hasRegistered;
     private bool _isStandingBy;
+    private bool _isAhead;
     private bool _hasWarnedOfClock;
 
     public JobRunner(
@@ -127,6 +128,7 @@ internal sealed class JobRunner
             return false;
 
         JobRecord? record = view.ReadRecord();
+        WarnIfAhead(record);
         bool wasStandingBy = _isStandingBy;
         _isStandingBy = !_rules.MayRun(record, view.Instances);
         if (_isStandingBy && !wasStandingBy)
@@ -205,6 +207,15 @@ internal sealed class JobRunner
 
         _hasWarnedOfClock = true;
         _context.Logger.JobClockDiffers(difference, Name);
+    }
+
+    private void WarnIfAhead(JobRecord? record)
+    {
+        bool wasAhead = _isAhead;
+        DateTimeOffset? last = record?.Last;
+        _isAhead = last - _clock.Now > JobRules.Tolerance;
+        if (_isAhead && !wasAhead)
+            _context.Logger.JobAhead(Name, last, _store.StatePath.Value);
     }
 
     /// <summary>A lasting failure is logged once. The client itself reports outages.</summary>
