@@ -174,11 +174,11 @@ internal sealed class JobRunner
         (_problem, _testStart) = (null, null);
         ScheduledJobRun? run = after?.RunOf(handle.FencingToken);
         if (before is not null && after is not null)
-            LogChanges(before, after, run);
+            LogChanges(before, after, run, now);
         return run;
     }
 
-    private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run)
+    private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run, DateTimeOffset now)
     {
         if (before.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {
@@ -193,8 +193,11 @@ internal sealed class JobRunner
             }
         }
 
-        if (before.Schedule != after.Schedule || before.TimeZone != after.TimeZone)
+        bool isRescheduled = before.Schedule != after.Schedule || before.TimeZone != after.TimeZone;
+        if (isRescheduled)
             _context.Logger.JobRescheduled(Name, after.Schedule, after.TimeZone ?? "UTC");
+        if (isRescheduled && before.Next <= now)
+            _context.Logger.JobRunsMissed(Name, before.Next.GetValueOrDefault(), after.Next);
         else if (before.Next is { } first && before.Last != after.Last && run?.ScheduledTime != first)
             _context.Logger.JobRunsMissed(Name, first, run?.ScheduledTime ?? after.Next);
     }
