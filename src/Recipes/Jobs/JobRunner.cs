@@ -27,6 +27,7 @@ internal sealed class JobRunner
     private DateTimeOffset? _testStart;
     private bool _hasRegistered;
     private bool _isStandingBy;
+    private bool _isAhead;
     private bool _hasWarnedOfClock;
 
     public JobRunner(
@@ -127,6 +128,7 @@ internal sealed class JobRunner
             return false;
 
         JobRecord? record = view.ReadRecord();
+        WarnIfAhead(record);
         bool wasStandingBy = _isStandingBy;
         _isStandingBy = !_rules.MayRun(record, view.Instances);
         if (_isStandingBy && !wasStandingBy)
@@ -172,11 +174,11 @@ internal sealed class JobRunner
         (_problem, _testStart) = (null, null);
         ScheduledJobRun? run = after?.RunOf(handle.FencingToken);
         if (before is not null && after is not null)
-            LogChanges(before, after, run);
+            LogChanges(before, after, run, now);
         return run;
     }
 
-    private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run)
+    private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run, DateTimeOffset now)
     {
         if (before.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {
@@ -191,8 +193,11 @@ internal sealed class JobRunner
             }
         }
 
-        if (before.Schedule != after.Schedule || before.TimeZone != after.TimeZone)
+        bool isRescheduled = before.Schedule != after.Schedule || before.TimeZone != after.TimeZone;
+        if (isRescheduled)
             _context.Logger.JobRescheduled(Name, after.Schedule, after.TimeZone ?? "UTC");
+        if (isRescheduled && before.Next <= now)
+            _context.Logger.JobRunsMissed(Name, before.Next.GetValueOrDefault(), after.Next);
         else if (before.Next is { } first && before.Last != after.Last && run?.ScheduledTime != first)
             _context.Logger.JobRunsMissed(Name, first, run?.ScheduledTime ?? after.Next);
     }
@@ -205,6 +210,15 @@ internal sealed class JobRunner
 
         _hasWarnedOfClock = true;
         _context.Logger.JobClockDiffers(difference, Name);
+    }
+
+    private void WarnIfAhead(JobRecord? record)
+    {
+        bool wasAhead = _isAhead;
+        DateTimeOffset? last = record?.Last;
+        _isAhead = last - _clock.Now > JobRules.Tolerance;
+        if (_isAhead && !wasAhead)
+            _context.Logger.JobAhead(Name, last, _store.StatePath.Value);
     }
 
     /// <summary>A lasting failure is logged once. The client itself reports outages.</summary>
