@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
@@ -16,7 +17,7 @@ public sealed class CoordinationDashboardOptions
     public string? ReadPolicy { get; set; }
 
     /// <summary>
-    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to create, change and delete znodes. If it is
+    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to edit znodes and control jobs. If it is
     /// <see langword="null"/>, the dashboard is read-only.
     /// </summary>
     public string? WritePolicy { get; set; }
@@ -30,7 +31,8 @@ public sealed class CoordinationDashboardOptions
     /// <summary>Gets or sets the path at which the configuration page opens. The default is <c>/config</c>.</summary>
     public string ConfigurationPath { get; set; } = "/config";
 
-    /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
+    /// <summary>Gets or sets the path under which every service is listed. The default is <c>/services</c>.</summary>
+    /// <remarks>A limited search finds services elsewhere in the tree.</remarks>
     public string ServicesPath { get; set; } = "/services";
 
     /// <summary>Gets the paths at and under which a lock is shown as an election. The list initially contains <c>/leaders</c>.</summary>
@@ -39,6 +41,9 @@ public sealed class CoordinationDashboardOptions
     /// path.
     /// </remarks>
     public IList<string> ElectionPaths { get; } = ["/leaders"];
+
+    /// <summary>Gets or sets the parent path of all scheduled jobs. The default is <c>/scheduled-jobs</c>.</summary>
+    public string JobsPath { get; set; } = ScheduledJobOptions.DefaultBasePath;
 
     /// <summary>
     /// Gets or sets a function that checks a value before it is saved. It receives the path and the text, and returns the reason to reject
@@ -49,8 +54,11 @@ public sealed class CoordinationDashboardOptions
     /// <summary>How long scans and cached reads outlive the last request for them.</summary>
     internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>The most znodes that the search for services outside <see cref="ServicesPath"/> visits in one pass.</summary>
+    internal int ServiceSearchLimit { get; set; } = 100_000;
+
     internal string? Violation() => (
-        from path in (string[])[ConfigurationPath, ServicesPath, .. ElectionPaths]
+        from path in (string[])[ConfigurationPath, ServicesPath, JobsPath, .. ElectionPaths]
         let reason = ZnodePath.Violation(path)
         where reason is not null
         select $"The dashboard path '{path}' is not a valid znode path: {reason}.").FirstOrDefault();

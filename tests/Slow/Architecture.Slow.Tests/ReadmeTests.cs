@@ -6,11 +6,11 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>What a reader pastes from the first page compiles against the packages as they are.</summary>
+/// <summary>The examples in the README and the getting-started guide compile against the current packages.</summary>
 [Trait("Category", "Gate")]
 public sealed partial class ReadmeTests
 {
-    /// <summary>What a project of the Web SDK imports without being told.</summary>
+    /// <summary>The implicit usings of a Web SDK project.</summary>
     internal const string WebUsings =
         "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;"
         + "global using System.Net.Http; global using System.Net.Http.Json; global using System.Threading;"
@@ -21,12 +21,12 @@ public sealed partial class ReadmeTests
         + "global using Microsoft.Extensions.Hosting; global using Microsoft.Extensions.Logging;";
 
     [Fact]
-    public void The_four_examples_of_the_readme_are_short_and_compile()
+    public void The_examples_of_the_readme_are_short_and_compile()
     {
         const string usings = "using Coordination.Recipes; using System.Reactive.Linq;\n";
         string[] programs = Programs("README.md");
 
-        Assert.Equal(4, programs.Length);
+        Assert.Equal(5, programs.Length);
         Assert.All(programs, static program => Assert.InRange(program.Count(static c => c == '\n'), 1, 9));
         Assert.All(programs, static program => Rule.HasNoViolations(Errors(usings + program)));
     }
