@@ -95,6 +95,20 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
         Assert.Equal(["a", "b", "c"], repository.GetAllElements().Select(static element => element.Value));
     }
 
+    [Fact]
+    public void Importing_a_stored_key_in_another_form_leaves_the_keys_loadable()
+    {
+        ServiceProvider instance = Start();
+        Guid key = Ring(instance).DefaultKeyId;
+        IXmlRepository repository = instance.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
+        XElement copy = Assert.Single(repository.GetAllElements());
+        copy.Add(new XComment("imported"));
+
+        repository.StoreElement(copy, $"key-{key:D}");
+
+        Assert.Equal(key, Assert.Single(instance.GetRequiredService<IKeyManager>().GetAllKeys()).KeyId);
+    }
+
     private static IKeyRing Ring(ServiceProvider instance) => instance.GetRequiredService<IKeyRingProvider>().GetCurrentKeyRing();
 
     private ServiceProvider Start(string? server = null, Action? beforeStoringKey = null)
