@@ -49,8 +49,11 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
         ArgumentNullException.ThrowIfNull(element);
         string name = string.IsNullOrEmpty(friendlyName) ? $"key-{Guid.NewGuid():D}" : Uri.EscapeDataString(friendlyName);
         byte[] data = Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting));
-        Wait(() => WriteAsync(name, data));
+        Wait(() => WriteAsync(name, data, KeyIdOf(element)));
     }
+
+    private static Guid? KeyIdOf(XElement element) =>
+        element.Name.LocalName is "key" && Guid.TryParse(element.Attribute("id")?.Value, out Guid id) ? id : null;
 
     private static T Wait<T>(Func<Task<T>> work)
     {
@@ -112,7 +115,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
     }
 
     /// <summary>A friendly name need not be unique. If a different element has the name, this one gets the next free number.</summary>
-    private async Task<bool> WriteAsync(string name, byte[] data)
+    private async Task<bool> WriteAsync(string name, byte[] data, Guid? keyId)
     {
         int number = 1;
         while (true)
@@ -131,7 +134,9 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
             {
                 if (await client.TryGetAsync(key) is not { } existing)
                     continue;
-                if (existing.Data.Span.SequenceEqual(data))
+
+                // ASP.NET Core loads no keys at all if two have the same ID, so the stored one stays the only copy.
+                if (existing.Data.Span.SequenceEqual(data) || (keyId is not null && keyId == KeyIdOf(new StoredElement(existing).Element)))
                     return true;
                 number++;
             }
