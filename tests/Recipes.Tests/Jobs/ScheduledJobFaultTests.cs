@@ -89,7 +89,7 @@ public sealed class ScheduledJobFaultTests
         Assert.Equal(text, (await client.TryGetAsync(StatePath))!.ReadText());
         await client.DeleteAsync(StatePath);
         await localClock.AdvanceUntilAsync(UntilHealthAsync(host, HealthStatus.Healthy), TimeSpan.FromMilliseconds(500));
-        Assert.Single(app.Log.Problems());
+        Assert.Single(app.Log.Problems(), static problem => problem.StartsWith("Job report cannot run", StringComparison.Ordinal));
     }
 
     [Fact]
