@@ -94,7 +94,7 @@ internal sealed class JobRunner
         }
 
         if (_hasRegistered)
-            await _context.Cleanups.WaitAsync(DeregisterAsync());
+            await _context.Cleanups.WaitAsync(DeregisterAsync(), CancellationToken.None);
     }
 
     private async Task StepAsync(CancellationToken stopping)

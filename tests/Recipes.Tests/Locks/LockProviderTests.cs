@@ -49,7 +49,7 @@ public sealed class LockProviderTests
         Assert.Empty(log.Problems());
 
         await using IDistributedLockHandle handle = await locks.CreateLock(name).AcquireAsync();
-        locks.CreateSemaphore("/other", 2);
+        locks.CreateSemaphore(name + "-other", 2);
 
         Assert.Equal(path, handle.HolderPath!.Value.Parent.Value);
         Assert.Contains($"maps to {path}, not to /locks/orders/7.", Assert.Single(log.Problems()), StringComparison.Ordinal);

@@ -18,7 +18,11 @@ public abstract class LockRunContract(RecipeWorld world) : RecipeContract(world)
     [Fact]
     public async Task The_lock_is_held_during_the_work_and_released_afterward()
     {
-        int result = await Locks.RunAsync("job", async ct => await Other.TryAcquireAsync(ct) is null ? 42 : 0);
+        int result = await Locks.RunAsync("job", async ct =>
+        {
+            await using IDistributedLockHandle? other = await Other.TryAcquireAsync(ct);
+            return other is null ? 42 : 0;
+        });
 
         Assert.Equal(42, result);
         Assert.Null((await Other.InspectAsync()).Holder);
