@@ -6,7 +6,7 @@ namespace Coordination.Cli.Tests.Recipes;
 public sealed class JobsCommandTests
 {
     /// <summary>A record in format 1, which every later release must read.</summary>
-    private const string Record = """
+    internal const string Record = """
         {"version":1,"schedule":"0 2 * * *","timeZone":"Europe/Berlin","next":"2030-01-02T01:00:00+00:00","last":"2030-01-01T01:00:00+00:00",
         "paused":false,"triggered":false,"losses":0,"runs":[{"scheduledTime":"2030-01-01T01:00:00+00:00","attempt":1,
         "startTime":"2030-01-01T01:00:00.05+00:00","instance":"web/7","fencingToken":9007199254740993,"outcome":"Failed","isManual":false,

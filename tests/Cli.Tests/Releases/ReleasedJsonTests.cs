@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Coordination.Cli.Tests.Recipes;
 using Coordination.Server;
 using Coordination.Server.Tests.Releases;
 using Coordination.Testing;
@@ -92,6 +93,9 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
             "config rm Shop:City --root /config");
         await RunAsync("config history", "config rollback 1", "config history --purge --yes");
         await RunAsync(ExitCodes.CheckFailed, "config status");
+        await RunAsync("create /scheduled-jobs", "create /scheduled-jobs/report");
+        await _tool.SucceedAsync("create", "/scheduled-jobs/report/state", JobsCommandTests.Record);
+        await RunAsync("jobs", "jobs show report", "jobs trigger report", "jobs pause report", "jobs resume report");
         await RunUntilAsync("config watch --root /config", "}\n");
         await RunUntilAsync("watch /in-log/multi --initial", "}\n");
         await RunUntilAsync("ui --port 0", "}\n");

@@ -5,6 +5,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using NSubstitute;
+using NSubstitute.Extensions;
 
 namespace Coordination.Recipes.Tests;
 
@@ -104,7 +105,7 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeWorld())
         IDistributedLockHandle handle = Substitute.For<IDistributedLockHandle>();
         handle.HandleLostToken.Returns(lost.Token);
         IDistributedLockProvider locks = Substitute.For<IDistributedLockProvider>();
-        locks.CreateLock("job").AcquireAsync().ReturnsForAnyArgs(new ValueTask<IDistributedLockHandle>(handle));
+        locks.CreateLock("job").ReturnsForAll(new ValueTask<IDistributedLockHandle>(handle));
 
         Assert.Equal(42, await locks.RunAsync("job", static _ => Task.FromResult(42)));
 
