@@ -124,6 +124,28 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
+    public async Task A_job_shows_its_error_as_text_and_can_be_paused_and_triggered()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/scheduled-jobs/report/state", """
+            {"version":1,"schedule":"0 2 * * *","timeZone":"UTC","next":"2030-01-02T02:00:00Z","last":"2030-01-01T02:00:00Z","paused":false,
+            "triggered":false,"losses":0,"runs":[{"scheduledTime":"2030-01-01T02:00:00Z","attempt":1,"startTime":"2030-01-01T02:00:00Z",
+            "instance":"web/7","fencingToken":7,"outcome":"Failed","isManual":false,"duration":"00:03:20","error":"<img src=x> is full"}]}
+            """);
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "jobs");
+        await window.Page.SetViewportSizeAsync(360, 700);
+        await window.ShowsAsync("<img src=x> is full");
+        await window.AssertFitsAsync();
+
+        await window.Button("Pause job").ClickAsync();
+        await window.ShowsAsync("Paused");
+        await window.Button("Run now").ClickAsync();
+        await window.Button("Run job").ClickAsync();
+        await window.ShowsAsync("Triggered");
+        await window.ShowsAsync("No running instance has this job", "#toast");
+    }
+
+    [Fact]
     public async Task Every_page_works_against_Apache()
     {
         await using ApacheServer apache = await ApacheServer.StartAsync(new() { TickTime = 3000 });

@@ -23,3 +23,6 @@ public sealed class ApacheOperationContract(ApacheFixture server) : OperationCon
 [Collection(nameof(ApacheFixture))]
 [Trait("Category", "Gate")]
 public sealed class ApacheWatchContract(ApacheFixture server) : WatchContract(server);
+
+[Collection(nameof(ApacheFixture))]
+public sealed class ApacheZnodeExtensionContract(ApacheFixture server) : ZnodeExtensionContract(server);

@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>Writes of text, the recursive delete and the linearizable read.</summary>
-public sealed class ZnodeExtensionTests(OurFixture server) : IClassFixture<OurFixture>
+public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
 
@@ -137,3 +137,5 @@ public sealed class ZnodeExtensionTests(OurFixture server) : IClassFixture<OurFi
     private async Task<string> TextAsync(CoordinationClient client, string name) =>
         (await client.TryGetAsync(_root / name, Cancellation))!.ReadText();
 }
+
+public sealed class OurZnodeExtensionContract(OurFixture server) : ZnodeExtensionContract(server), IClassFixture<OurFixture>;
