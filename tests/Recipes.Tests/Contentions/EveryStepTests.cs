@@ -55,17 +55,20 @@ public sealed class EveryStepTests
         using var cancel = new CancellationTokenSource();
         bool reached = false;
         int taken = -1;
+        var gate = new Lock();
         client.Before = client.After = (name, path, token) =>
         {
-            bool now = Interlocked.Increment(ref taken) == step;
-
-            // The steps after the wait are reached only if the other client releases.
-            if (rival is not null && (now || name is "wait" or "watch"))
-                _ = rival.DisposeAsync().AsTask();
-            if (now)
+            // A semaphore also makes calls in the background. Without the lock, the acquisition could overtake the call that gets the fault.
+            lock (gate)
             {
-                reached = true;
-                fault(client, cancel, path);
+                bool now = ++taken == step;
+                reached |= now;
+
+                // The steps after the wait are reached only if the other client releases.
+                if (rival is not null && (now || name is "wait" or "watch"))
+                    _ = rival.DisposeAsync().AsTask();
+                if (now)
+                    fault(client, cancel, path);
             }
 
             return Task.CompletedTask;
@@ -75,8 +78,8 @@ public sealed class EveryStepTests
         {
             Acquired acquired = await contention.AcquireAsync(client, cancel.Token).WaitAsync(Hang.Limit);
             await RecipeWorld.UntilAsync(
-                async (
-                    ) => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(), $"step {step}: held or known to be lost");
+                async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(),
+                $"step {step}: held or known to be lost");
             await acquired.Handle.DisposeAsync();
         }
         catch (Exception e) when (reached && mayFail(e))
