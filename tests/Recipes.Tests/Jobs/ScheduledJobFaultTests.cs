@@ -78,6 +78,34 @@ public sealed class ScheduledJobFaultTests
         Assert.Equal((Start.AddHours(2), 2), (repeat.ScheduledTime, repeat.Attempt));
     }
 
+    [Theory]
+    [InlineData(true, ScheduledJobOutcome.Succeeded)]
+    [InlineData(false, ScheduledJobOutcome.Lost)]
+    public async Task A_run_whose_instance_stops_during_a_read_is_lost_only_if_it_was_not_recorded(bool isRecorded, ScheduledJobOutcome expected)
+    {
+        await using var world = new FakeWorld();
+        FakeClient instance = world.NewClient();
+        FakeClient reader = world.NewClient();
+        var rules = new JobRules(JobSchedule.Parse("@hourly"), skipsMissedRuns: false, "a");
+        JobRecord started = rules.Advance(rules.Create(Start), Start.AddHours(1), fencingToken: 7);
+        JobRecord ended = started.WithEndedRun(started.Runs[0] with { Outcome = ScheduledJobOutcome.Succeeded });
+        await instance.CreateAsync("/scheduled-jobs/report/instances/a", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
+        await instance.CreateAsync(StatePath, started.ToBytes());
+        reader.Before = async (step, _, token) =>
+        {
+            if (step != "exists")
+                return;
+            reader.Before = null;
+            if (isRecorded)
+                await instance.SetAsync(StatePath, ended.ToBytes(), cancellationToken: token);
+            instance.EndSessionOnServer();
+        };
+
+        ScheduledJobStatus? job = await new ScheduledJobManager(reader).GetAsync(Name);
+
+        Assert.Equal((0, expected), (job!.Instances, job.Runs.Single().Outcome));
+    }
+
     [Fact]
     public async Task A_job_that_waits_because_the_servers_clock_was_ahead_is_reported()
     {
