@@ -79,10 +79,23 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
         return new(_context, BasePath / name);
     }
 
-    private async Task<ScheduledJobStatus?> ReadAsync(JobStore store, CancellationToken cancellationToken) =>
-        await _context.Client.TryGetAsync(store.StatePath, cancellationToken) is { } znode
-            ? Describe(store, JobRecord.Parse(znode), await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken))
-            : null;
+    private async Task<ScheduledJobStatus?> ReadAsync(JobStore store, CancellationToken cancellationToken)
+    {
+        while (await _context.Client.TryGetAsync(store.StatePath, cancellationToken) is { } znode)
+        {
+            JobRecord record = JobRecord.Parse(znode);
+            ZnodeStat? instances = await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken);
+
+            // The last instance may have recorded its run and stopped between the two reads. That run is not lost.
+            if (instances is { NumChildren: > 0 } || record.Runs is not [{ Outcome: ScheduledJobOutcome.Running }, ..]
+                || (await _context.Client.ExistsAsync(store.StatePath, cancellationToken))?.Mzxid == znode.Stat.Mzxid)
+            {
+                return Describe(store, record, instances);
+            }
+        }
+
+        return null;
+    }
 
     private async Task<ScheduledJobStatus> ChangeAsync(JobStore store, Func<JobRecord, JobRecord> change, CancellationToken cancellationToken)
     {
