@@ -199,8 +199,8 @@ public abstract class ScheduledJobContract(RecipeWorld world) : RecipeContract(w
         JobAttempt running = await app.NextAsync();
 
         await jobs.PauseAsync(Name);
-        running.End.SetResult();
         app.Time.SetUtcNow(Start.AddDays(2.5));
+        running.End.SetResult();
         await jobs.TriggerAsync(Name);
 
         ScheduledJobContext manual = await app.CompleteNextAsync();

@@ -169,6 +169,9 @@ public sealed class ScheduledJobFaultTests
         IHost host = await app.StartAsync(client, localClock: localClock);
 
         await UntilHealthAsync(host, HealthStatus.Degraded, "is not a job record of format 1");
+
+        // The health check reads the record itself, so it can report the problem before the runner has seen it.
+        await app.UntilLoggedAsync("Job report cannot run");
         Assert.Contains("delete the znode", (await new ScheduledJobManager(client).ListAsync()).Single().Problem, StringComparison.Ordinal);
         await Assert.ThrowsAsync<InvalidDataException>(() => new ScheduledJobManager(client).PauseAsync(Name));
         Assert.Equal(text, (await client.TryGetAsync(StatePath))!.ReadText());
