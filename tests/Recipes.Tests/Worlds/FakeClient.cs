@@ -16,6 +16,7 @@ internal sealed class FakeClient : ICoordinationClient
     private readonly BehaviorSubject<SessionChange> _changes;
     private readonly TaskCompletionSource _closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _lost = new();
+    private Task _lastListing = Task.CompletedTask;
     private int _holds;
     private volatile bool _closed;
 
@@ -143,8 +144,19 @@ internal sealed class FakeClient : ICoordinationClient
 
     public async ValueTask<ZnodeChildren> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken = default)
     {
-        await StepAsync(Before, "children", path, cancellationToken);
-        return List(path);
+        // A server answers a client's requests in order, and a semaphore relies on that for two listings in flight.
+        var listed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task earlier = Interlocked.Exchange(ref _lastListing, listed.Task);
+        try
+        {
+            await StepAsync(Before, "children", path, cancellationToken);
+            await earlier.WaitAsync(cancellationToken);
+            return List(path);
+        }
+        finally
+        {
+            listed.SetResult();
+        }
     }
 
     public async ValueTask<ZnodeStat> SetAsync(ZnodePath path, ReadOnlyMemory<byte> data, int? expectedVersion = null, CancellationToken cancellationToken = default)
