@@ -172,7 +172,9 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     private static Task WhenBlocked(FakeClient client)
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        client.Shown = _ => blocked.TrySetResult();
+
+        // A semaphore observes the children of its leases znode before it is blocked.
+        client.Shown = view => _ = view is ZnodeView && blocked.TrySetResult();
         client.Before = (step, _, _) =>
         {
             if (step is "wait" or "watch")
