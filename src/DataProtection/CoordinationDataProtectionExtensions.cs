@@ -33,6 +33,7 @@ public static class CoordinationDataProtectionExtensions
             options.XmlRepository = new ZnodeXmlRepository(
                 key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key),
                 keys,
+                services.GetService<TimeProvider>() ?? TimeProvider.System,
                 LoggerOf(services)));
         ReloadForUnknownKeys(builder.Services);
         return builder;

@@ -13,8 +13,10 @@ namespace Coordination.DataProtection;
 /// </summary>
 /// <param name="client">The client.</param>
 /// <param name="path">The parent of the znodes.</param>
+/// <param name="time">The clock of the timeout.</param>
 /// <param name="logger">Receives the reason for a failed deletion.</param>
-internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, ILogger logger) : IDeletableXmlRepository
+internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, TimeProvider time, ILogger logger)
+    : IDeletableXmlRepository
 {
     private static readonly CreateOptions Parents = new() { CreateParents = true };
     private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(5);
@@ -25,7 +27,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
     /// <summary>Returns a number that changes whenever an element is stored or deleted.</summary>
     public long GetRevision() => Wait(async () =>
     {
-        using var timeout = new CancellationTokenSource(RevisionTimeout, TimeProvider.System);
+        using var timeout = new CancellationTokenSource(RevisionTimeout, time);
         await client.SyncAsync(path, timeout.Token);
         return (await client.ExistsAsync(path, timeout.Token))?.Pzxid ?? 0;
     });

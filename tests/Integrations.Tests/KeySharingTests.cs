@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Integrations.Tests;
 
@@ -114,7 +115,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     private ServiceProvider Start(string? server = null, Action? beforeStoringKey = null)
     {
         var services = new ServiceCollection();
-        services.AddLogging();
+        services.AddLogging().AddSingleton<TimeProvider>(new FakeTimeProvider());
         services.AddCoordination(ServerFixture.Options((server ?? fixture.Server.ConnectionString) + _chroot)).UseTestClock().PersistDataProtectionKeys();
         services.AddDataProtection().AddKeyEscrowSink(new Sink(beforeStoringKey));
         _instances.Add(services.BuildServiceProvider());
