@@ -77,7 +77,10 @@ public sealed class BlockingAnalyzer : DiagnosticAnalyzer
     private static ISymbol? MemberBehind(ILocalReferenceOperation variable) =>
         variable.InitialValue() is { } value && Unshaped(value) is IInvocationOperation call ? call.TargetMethod : null;
 
-    /// <summary>Reading the result may not block if the task is also awaited or checked for completion.</summary>
+    /// <summary>
+    /// Whether every use of a task variable blocks on it. If the task is also awaited or checked, it may be complete before its result is
+    /// read.
+    /// </summary>
     private static bool IsOnlyBlockedOn(ILocalReferenceOperation variable)
     {
         HashSet<IOperation> blocked = [.. variable.Root().Descendants().Select(BlockedOn).OfType<ILocalReferenceOperation>()];

@@ -4,7 +4,9 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Recognizes handles that their source releases. For example, a leader term ends with its latch.</summary>
+/// <summary>
+/// Recognizes handles that are released when the object that returned them is disposed. For example, a leader term ends with its latch.
+/// </summary>
 internal static class Givers
 {
     /// <summary>Whether a handle is released when the object that it was acquired from is disposed.</summary>

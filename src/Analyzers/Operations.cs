@@ -81,7 +81,8 @@ internal static class Operations
 
     private static Destination EndOf(IOperation value, IOperation parent) => parent switch
     {
-        // A lambda's expression body is also a statement, but it is excluded: the lambda's receiver may expect it to throw.
+        // Exclude a lambda's expression body. Roslyn also represents it as a statement, but the code that receives the lambda may expect it
+        // to throw.
         IExpressionStatementOperation { Syntax: ExpressionStatementSyntax } => new(Fate.Dropped, parent),
         IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declarator } => new(Fate.Local, declarator, declarator.Symbol),
         ISimpleAssignmentOperation assignment when assignment.Value == value => assignment.Target switch

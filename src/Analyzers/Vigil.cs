@@ -28,7 +28,10 @@ internal sealed class Vigil(IInvocationOperation acquisition, ILocalSymbol hold,
     /// <summary>Whether an operation contains an await, ignoring nested functions.</summary>
     public static bool AwaitsWithin(IOperation operation) => AwaitsOf(operation, static _ => false).Any();
 
-    /// <summary>Whether a use can detect the loss. Code that receives the handle can, but some of the handle's members cannot.</summary>
+    /// <summary>
+    /// Whether a use of the handle can detect its loss. Passing the handle to other code counts. Releasing it, or using a member that
+    /// cannot report a loss, does not.
+    /// </summary>
     private static bool Watches(Destination use) => use switch
     {
         { Fate: Fate.Released } => false,
