@@ -25,7 +25,7 @@ internal sealed class ActionLockFilter(ParameterInfo[] parameters) : IAsyncResou
     public async Task OnResourceExecutionAsync(ResourceExecutingContext context, ResourceExecutionDelegate next) =>
         await RequestLocks.Of(context.HttpContext).RunAsync(context.HttpContext, async _ =>
         {
-            // MVC returns an exception instead of throwing it.
+            // MVC reports an exception in the result of next() instead of throwing it.
             ResourceExecutedContext executed = await next();
             if (executed is { Exception: OperationCanceledException canceled, ExceptionHandled: false })
             {

@@ -3,7 +3,10 @@ using Coordination.Recipes;
 
 namespace Coordination.AspNetCore;
 
-/// <summary>Forwards to the request's lock handle. Handlers and controllers receive their services before the lock is acquired.</summary>
+/// <summary>
+/// Forwards to the request's lock handle. A proxy is needed because handlers and controllers receive their services before the lock is
+/// acquired.
+/// </summary>
 internal sealed class InjectedHandle(RequestLocks locks) : IDistributedLockHandle
 {
     public ZnodePath? HolderPath => Held.HolderPath;

@@ -72,7 +72,10 @@ internal sealed class PackageSetup : IStartupFilter
         }
     }
 
-    /// <summary>Razor Pages and SignalR do not copy the attributes of their methods to the endpoint's metadata.</summary>
+    /// <summary>
+    /// Finds a lock attribute on a page handler or hub method. Razor Pages and SignalR do not copy those attributes to the endpoint's
+    /// metadata.
+    /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A trimmed method cannot run, so it needs no lock.")]
     private static MethodInfo? FindLockedPageOrHubMethod(EndpointMetadataCollection metadata)
     {

@@ -55,7 +55,8 @@ internal sealed class Placeholder(int position, IReadOnlyList<PropertyInfo> prop
             _ => Convert.ToString(value, CultureInfo.InvariantCulture),
         };
 
-        // A slash would let a request create znodes inside another lock. Escaping it would give another lock than CreateLock does.
+        // Reject a slash, which would let a request create znodes inside another lock. Escaping it would name a different lock than
+        // CreateLock does for the same text.
         return text is { Length: > 0 and <= MaxLength } && !text.Contains('/', StringComparison.Ordinal) ? text : null;
     }
 

@@ -68,7 +68,7 @@ internal sealed class RequestLocks
         IDistributedLockProvider locks = context.RequestServices.GetRequiredService<IDistributedLockProvider>();
         try
         {
-            // With one order for all requests, two requests cannot wait for each other.
+            // Acquire the locks in name order, so that two requests cannot deadlock.
             foreach ((string name, TimeSpan timeout, _) in required.OrderBy(static one => one.Name, StringComparer.Ordinal))
             {
                 if (_held.ContainsKey(name))
@@ -90,7 +90,7 @@ internal sealed class RequestLocks
         return null;
     }
 
-    /// <summary>Keeps a handler that ignored its token from reporting success.</summary>
+    /// <summary>Throws if a lock was lost, so that a handler that ignored its cancellation token does not report success.</summary>
     public void ThrowIfLost()
     {
         if (IsLost)
@@ -102,7 +102,7 @@ internal sealed class RequestLocks
         HttpResponse response = context.Response;
         if (response.HasStarted || response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 })
         {
-            // Otherwise a stream that was cut short would look complete.
+            // The response has already started, so abort the connection. A truncated stream would otherwise look complete.
             context.Abort();
             return;
         }
