@@ -57,7 +57,8 @@ internal sealed class InvalidatingCache(HybridCache inner, RemovalTracker remova
         string tagSet = TagSetOf(tags);
         await removals.FirstLoad.WaitAsync(cancellationToken).ConfigureAwait(false);
 
-        // Other instances must drop the previous value. The new one is stored under this removal, so any later removal hides it.
+        // Record a removal, so that other instances drop the previous value. The new value's key includes this removal's zxid, so any later
+        // removal invalidates it.
         (long zxid, RemovalState removed) = await removals.RemoveAsync(Buckets.OfKey(key), cancellationToken).ConfigureAwait(false);
         if (!removed.IsLoaded)
             return;

@@ -1,6 +1,8 @@
 namespace Coordination.Caching;
 
-/// <summary>The zxid of each bucket's last removal, within one history of the servers. The zxids only increase.</summary>
+/// <summary>
+/// The zxid of each bucket's last removal. The zxids only increase, so this object is replaced if the servers' data is reset.
+/// </summary>
 internal sealed class RemovalState
 {
     private readonly long[] _zxids = new long[Buckets.All + 1];
@@ -14,8 +16,8 @@ internal sealed class RemovalState
     public bool IsCurrent { get; set; }
 
     /// <summary>
-    /// The hash of the random data of <see cref="Buckets.All"/>. It separates entries from those of another path or history, where the same
-    /// zxids mean other removals.
+    /// The hash of the random data in <see cref="Buckets.All"/>. It is part of every cache key, because another path, or servers whose data
+    /// was reset, can use the same zxids for different removals.
     /// </summary>
     public ulong Generation => Volatile.Read(ref _generation);
 

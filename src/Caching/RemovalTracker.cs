@@ -54,7 +54,8 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
                 ZnodeStat stat = await WriteAsync(bucket, data, cancellationToken).ConfigureAwait(false);
                 state.Record(bucket, stat.Mzxid, data);
 
-                // A state that was created meanwhile may have read the bucket before this write, and may belong to another history.
+                // If the state was replaced during the write, write again. The new state may have missed this write, or the servers' data
+                // may have been reset since.
                 if (state == _state)
                     return (stat.Mzxid, state);
             }
@@ -67,7 +68,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
 
     public void Dispose()
     {
-        // The source has no timer, and the loop may still use its token.
+        // The token source is not disposed, because the loop may still use its token. It has no timer that could leak.
         _stop.Cancel();
     }
 
@@ -173,13 +174,13 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
 
     private async Task StartGenerationAsync(CancellationToken stop)
     {
-        // Cleared first, so that a reset during the write starts another generation.
+        // Clear the flag before the write, so that a reset during the write starts another generation.
         _needsGeneration = false;
         try
         {
             await RemoveAsync(Buckets.All, stop);
 
-            // The tree watch skips znodes that it cannot read. This read throws instead.
+            // Check the read permission explicitly, because the tree watch silently skips znodes that it cannot read.
             await client.TryGetAsync(PathOf(Buckets.All), stop);
         }
         catch (CoordinationException)
