@@ -29,13 +29,15 @@ internal sealed partial class ReloadingKeyRingProvider(Func<IKeyRingProvider> cr
     [LoggerMessage(4001, LogLevel.Warning, "Cannot check for new Data Protection keys. Continuing with the keys in memory.")]
     private static partial void LogReloadFailed(ILogger logger, Exception exception);
 
-    /// <summary>Any request can name an unknown key, so concurrent callers share a check, and none waits for a connection.</summary>
+    /// <summary>
+    /// Checks for new keys. Any incoming request can trigger this, so concurrent callers share one check and never wait for a connection.
+    /// </summary>
     private IKeyRing Reload()
     {
         long checksBefore = Interlocked.Read(ref _checks);
         lock (_gate)
         {
-            // A check that began after this call has seen every key that the caller can know of.
+            // Skip the check if another one began after this call, because that check has already seen the key that the caller needs.
             if (_checks == checksBefore && repository.IsConnected)
             {
                 Interlocked.Increment(ref _checks);

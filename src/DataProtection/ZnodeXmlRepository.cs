@@ -74,14 +74,15 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
     {
         try
         {
-            // An instance that missed a key that another instance has just created would create a second one.
+            // Sync first. An instance that missed a key that another instance has just created would create a second key.
             await client.SyncAsync(path);
             while (true)
             {
                 ZnodeChildren names = await client.GetChildrenAsync(path);
                 IReadOnlyList<Znode?> znodes = await client.GetManyAsync([.. names.Names.Select(name => path / name)]);
 
-                // ZooKeeper 3.5 has no atomic read. During a deletion, it could return a revoked key without its revocation.
+                // ZooKeeper 3.5 has no atomic read, so read again if a znode was deleted meanwhile. The result could otherwise contain a
+                // revoked key without its revocation.
                 if (znodes.All(static znode => znode is not null))
                     return [.. znodes.Select(static znode => new StoredElement(znode!))];
             }
@@ -135,7 +136,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
                 if (await client.TryGetAsync(key) is not { } existing)
                     continue;
 
-                // ASP.NET Core loads no keys at all if two have the same ID, so the stored one stays the only copy.
+                // Do not store a second key with the same ID, because ASP.NET Core would then load no keys at all.
                 if (existing.Data.Span.SequenceEqual(data) || (keyId is not null && keyId == KeyIdOf(new StoredElement(existing).Element)))
                     return true;
                 number++;
