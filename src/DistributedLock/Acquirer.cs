@@ -21,7 +21,9 @@ internal sealed class Acquirer(
     public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
         AcquireOrThrowAsync(Validate(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken);
 
-    /// <summary>DistributedLock truncates a timeout to milliseconds, and rejects an invalid one before it returns a task.</summary>
+    /// <summary>
+    /// Validates a timeout as DistributedLock does: it is truncated to milliseconds, and an invalid one throws before a task is returned.
+    /// </summary>
     private static TimeSpan Validate(TimeSpan timeout)
     {
         long milliseconds = (long)timeout.TotalMilliseconds;

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Coordination.DistributedLockAdapter;
 
 /// <summary>
-/// Waits for the synchronous members. This cannot deadlock: the recipes leave the caller's synchronization context and task scheduler,
-/// and no await in this assembly captures them.
+/// Blocks on tasks to implement the synchronous members. This cannot deadlock: the recipes leave the caller's synchronization context and
+/// task scheduler, and no await in this assembly captures them.
 /// </summary>
 [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "The interfaces have synchronous members.")]
 internal static class Blocking

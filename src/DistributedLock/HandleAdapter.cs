@@ -20,7 +20,10 @@ internal abstract class HandleAdapter<THandle>(THandle handle) : IDistributedSyn
 
     protected THandle Handle { get; } = handle;
 
-    /// <summary>Waits for the release, unlike the recipes, because callers expect another process to find the lock free afterwards.</summary>
+    /// <summary>
+    /// Blocks until the lock is released, unlike the recipes' own handles. DistributedLock's callers expect the lock to be free when this
+    /// method returns.
+    /// </summary>
     public void Dispose()
     {
         GC.SuppressFinalize(this);

@@ -14,7 +14,7 @@ internal static class RecipeName
     private const string HashPrefix = "~sha256-";
     private const int MaxLength = 1024;
 
-    // Each level is a znode that the first acquirer creates.
+    // Limits the depth of a name, because the first acquirer must create a znode for each level.
     private const int MaxLevels = 32;
 
     public static string Of(string name)
@@ -27,7 +27,9 @@ internal static class RecipeName
         return isOrdinary ? name : HashPrefix + Hash(name);
     }
 
-    /// <summary>The recipes encode every unpaired surrogate as U+FFFD, which would merge distinct names.</summary>
+    /// <summary>
+    /// Whether the text has no unpaired surrogate. The recipes encode every such surrogate as U+FFFD, which would merge distinct names.
+    /// </summary>
     private static bool IsWellFormed(ReadOnlySpan<char> text)
     {
         while (!text.IsEmpty)
