@@ -101,7 +101,9 @@ internal sealed record TableSnapshot(ZnodeStat Stat, StoredRow[] Rows);
 
 /// <summary>The znodes of one silo.</summary>
 /// <param name="Row">The row.</param>
-/// <param name="Heartbeat">Null if a cleanup stopped halfway. Older versions of Orleans's provider delete the znodes one at a time.</param>
+/// <param name="Heartbeat">
+/// The heartbeat znode, or null if a cleanup stopped halfway. Older versions of Orleans's provider delete the znodes one at a time.
+/// </param>
 internal sealed record StoredRow(Znode Row, Znode? Heartbeat)
 {
     public MembershipEntry ToEntry()

@@ -67,7 +67,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
             if (await CommitRowAsync(transaction => transaction.Set(heartbeat, MembershipJson.Write(entry.IAmAliveTime), version)))
                 return true;
 
-            // A heartbeat changes no etag, so a conflict with one must not fail the update.
+            // If the conflict was with a concurrent heartbeat, retry. A heartbeat changes no etag, so it must not make the update fail.
             stored = await client.TryGetAsync(heartbeat, cancellationToken);
             if (stored?.Stat.Version == version)
                 return false;
@@ -129,7 +129,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
         }
         catch (ZnodeNotEmptyException)
         {
-            // The remaining children belong to a silo that has just joined, or to another application.
+            // Keep the table's znode. Its remaining children belong to a silo that has just joined, or to another application.
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
 
     private static string ToEtag(ZnodeStat stat) => stat.Version.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Accepts no sign, because the version -1 would match every znode.</summary>
+    /// <summary>Parses an etag as a znode version. A sign is rejected, because the version -1 would match any version.</summary>
     private static bool TryParseEtag(string? etag, out int version) =>
         int.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out version);
 
@@ -209,7 +209,8 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
         if (outcome.Committed || attempts == 1)
             return outcome.Committed;
 
-        // The conflict may be with this call's own earlier attempt. Only the write that produced the next version can tell.
+        // An earlier attempt of this call may have committed and caused the conflict. Check whether the write that produced the next table
+        // version was this call's.
         TableSnapshot table = await _znodes.ReadRowAsync(silo, cancellationToken) ?? throw TableMissing();
         if (table.Stat.Version > expected + 1)
         {
@@ -224,7 +225,10 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
             && row.Data.Span.SequenceEqual(data);
     }
 
-    /// <summary>Orleans retries a conflict without reporting it, so any other failure, such as a denied permission, must throw.</summary>
+    /// <summary>
+    /// Throws for any failure other than a conflict, such as a denied permission. Orleans silently retries conflicts, so it would hide the
+    /// error.
+    /// </summary>
     private void ThrowUnlessCommittedOrConflict(TransactionOutcome outcome)
     {
         if (outcome.Committed || outcome.Error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode)
