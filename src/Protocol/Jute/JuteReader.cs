@@ -203,7 +203,10 @@ public ref struct JuteReader
     /// <summary>Decodes UTF-8, and replaces invalid bytes with U+FFFD.</summary>
     internal static string TextOf(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : Repair(bytes);
 
-    /// <summary>Avoids the decoder of <see cref="Encoding"/>, which allocates 38 bytes for every invalid byte of a hostile frame.</summary>
+    /// <summary>
+    /// Decodes invalid UTF-8 without the decoder of <see cref="Encoding"/>, which allocates 38 bytes for every invalid byte of a hostile
+    /// frame.
+    /// </summary>
     private static string Repair(ReadOnlySpan<byte> bytes)
     {
         char[] rented = ArrayPool<char>.Shared.Rent(bytes.Length);

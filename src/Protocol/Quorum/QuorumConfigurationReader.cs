@@ -110,7 +110,9 @@ internal sealed class QuorumConfigurationReader
         }
     }
 
-    /// <summary>As in Apache ZooKeeper, any server with a weight counts as a group member, although only participants vote.</summary>
+    /// <summary>
+    /// Builds a group. As in Apache ZooKeeper, any server with a weight counts as a member, although only participants vote.
+    /// </summary>
     private QuorumGroup GroupOf(long id, long[] members, in PropertyEntry entry)
     {
         Int128 total = 0;

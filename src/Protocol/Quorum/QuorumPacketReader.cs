@@ -124,7 +124,7 @@ public static class QuorumPacketReader
         if (bytes.Length < DataOffset)
             return false;
 
-        // Do not copy incomplete data. That would repeat the copy for every segment that arrives.
+        // Wait until all of the data has arrived before copying it. Otherwise, every new segment would repeat the copy.
         bytes.Slice(0, DataOffset).CopyTo(start);
         if (bytes.Length < DataOffset + (long)Math.Max(DataLengthOf(start, maxData), 0) + sizeof(int))
             return false;

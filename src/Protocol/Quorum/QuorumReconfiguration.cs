@@ -75,7 +75,10 @@ public static class QuorumReconfiguration
         return member.ClientAddress is { } client ? addresses.Append(client) : addresses;
     }
 
-    /// <summary>A loopback or wildcard address refers to each server's own machine, so it cannot conflict.</summary>
+    /// <summary>
+    /// Whether a host is a loopback or wildcard address. Such an address refers to each server's own machine, so it cannot conflict with
+    /// another server's.
+    /// </summary>
     private static bool IsLocal(string host) =>
         host == "localhost"
         || (IPAddress.TryParse(host, out IPAddress? address)

@@ -18,7 +18,7 @@ public sealed class SnapshotStreamScanner
     private const int AclIdSize = 8;
     private const int PermissionsSize = 4;
 
-    // After the data: the ACL number and the stat.
+    // The size of the fields after a znode's data: the ACL ID and the stat.
     private const int ZnodeTail = 8 + 60;
 
     private readonly int _maxLength;
