@@ -19,7 +19,10 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>This participant's znode.</summary>
     public ZnodePath Own { get; private set; } = path / NewName();
 
-    /// <summary>The latest known zxid at which this participant's round admitted participants. Leaving does not wait for later arrivals.</summary>
+    /// <summary>
+    /// The zxid of the latest known admission to this participant's round. When leaving, the participant does not wait for any that arrived
+    /// after it.
+    /// </summary>
     public long EnteredAt { get; set; }
 
     /// <summary>Returns the names of the children that may be participants, in ordinal order. Nested barriers are included.</summary>
@@ -56,7 +59,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
             }
             catch (ZnodeExistsException)
             {
-                // The name is unique to this participant, so either a reply or the session was lost.
+                // The znode exists and its name is unique to this participant. An earlier create lost its reply, or belongs to an expired
+                // session.
                 owner = (await context.Client.ExistsAsync(Own, cancellationToken))?.EphemeralOwner ?? 0;
             }
 
@@ -77,8 +81,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     }
 
     /// <summary>
-    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer one. Their versions can be equal, so the barrier's own
-    /// version counts the deletions.
+    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer round. Both can have the same version, so the
+    /// transaction checks and increments the version of the barrier's znode instead.
     /// </summary>
     /// <returns>False if another round may have opened since the listing.</returns>
     public async Task<bool> TryCloseAsync(ZnodeChildren children, CancellationToken cancellationToken)
@@ -115,11 +119,13 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 ZnodeChildren children = await context.Client.GetChildrenAsync(path, cancellationToken);
                 List<string> present = Of(children);
 
-                // The znode was deleted with its session, so this participant has already left. The others may belong to the next round.
+                // This participant's znode was deleted when its session ended, so it has already left. The listed participants may belong
+                // to the next round.
                 if (round is null && !present.Contains(Own.Name))
                     break;
 
-                // Read this after the listing. If the listing shows no participant of the round, no other can be admitted anymore.
+                // Read the ready znode after listing the children. If the listing shows that the round is empty, no participant can be
+                // admitted later, so this read includes the round's last admission.
                 ZnodeStat? ready = (await context.Client.TryGetAsync(path / Ready, cancellationToken))?.Stat;
                 round ??= ready?.Czxid ?? 0;
                 if (ready is { } door && door.Czxid == round && door.Mzxid > EnteredAt)
@@ -137,7 +143,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (present.Contains(Own.Name) && (!isLowest || present.Count == 1))
                     await context.Client.DeleteAsync(Own, expectedVersion: null, Guaranteed, cancellationToken);
 
-                // Curator and kazoo participants reuse their names. One that has left may be back for the next round, waiting for this one.
+                // Curator and kazoo participants reuse their names, so check that the znode belongs to this round. A participant that has
+                // left may already be waiting in the next round.
                 string next = isLowest ? present[^1] : present[0];
                 if (next != Own.Name
                     && !await limit.WaitAsync(token => context.WaitUntilGoneAsync(path / next, IsInside, token), cancellationToken)
@@ -189,7 +196,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     private async Task<bool> IsNestedAsync(string name, CancellationToken cancellationToken) =>
         name != Own.Name && await context.Client.ExistsAsync(path / name, cancellationToken) is { EphemeralOwner: 0 };
 
-    /// <summary>The last participant to leave deletes <c>ready</c>. If it does not, the next one to enter does.</summary>
+    /// <summary>Deletes <c>ready</c> when the last participant leaves. If that fails, the next participant to enter deletes it.</summary>
     private async Task CloseBehindAsync(CancellationToken cancellationToken)
     {
         while (true)

@@ -78,7 +78,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
         }
 
-        // A different znode means that the barrier was open in between, which releases all waiters.
+        // If the czxid has changed, the barrier was opened and closed again. That opening releases all waiters.
         bool IsStillClosed(ZnodeStat current) => current.Czxid == (closedBy ??= current.Czxid);
     }
 }

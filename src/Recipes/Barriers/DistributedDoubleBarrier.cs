@@ -100,7 +100,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
     /// <returns>The <c>ready</c> znode and those participants, or null if the round is over.</returns>
     private async Task<(Znode Ready, ZnodePath[] Inside)?> FindRoundInProgressAsync(List<string> present, CancellationToken cancellationToken)
     {
-        // Read ready last. A participant that is gone by then may have admitted others first, including the caller.
+        // Read the ready znode last. A participant may have admitted others, including the caller, just before it left.
         IReadOnlyList<Znode?> all = await context.Client.GetManyAsync([.. present.Select(name => path / name), _ready], cancellationToken);
         if (all[^1] is not { } ready)
             return null;
@@ -127,7 +127,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
         TransactionOutcome outcome = await context.Client.BeginTransaction()
             .Check(members.Own, -1).Check(inside[0], -1).Set(_ready, ready.Data).CommitAsync(cancellationToken);
 
-        // If an ACL denies the write, the participant enters as Curator's do, and the others do not wait for it.
+        // If an ACL denies the write, the participant enters without being recorded, as in Curator. The others then do not wait for it.
         return outcome.Error != ErrorCode.NoNode;
     }
 }
