@@ -2,12 +2,10 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>The client of a configuration source.</summary>
+/// <summary>Creates the client of a configuration source, and validates its connection settings.</summary>
 internal static class ConfigurationClient
 {
-    /// <summary>Makes it.</summary>
-    /// <param name="source">Whose.</param>
-    /// <returns>A client that connects by itself.</returns>
+    /// <summary>Creates a client from the source's connection settings. The client connects in the background.</summary>
     public static ICoordinationClient Create(CoordinationConfigurationSource source) => CoordinationClient.Create(source.ConnectionString, options =>
     {
         options.ConnectTimeout = source.ConnectTimeout;
@@ -18,7 +16,9 @@ internal static class ConfigurationClient
             options.Credentials.Add(credential);
     });
 
-    /// <summary>Checks the settings without connecting. No later attempt can succeed with malformed ones, so nothing excuses them.</summary>
+    /// <summary>
+    /// Checks the connection settings without connecting. A retry cannot fix a malformed setting, so even an optional source throws.
+    /// </summary>
     /// <param name="source">The source.</param>
     /// <exception cref="InvalidOperationException">A setting is malformed.</exception>
     public static void CheckSettings(CoordinationConfigurationSource source)

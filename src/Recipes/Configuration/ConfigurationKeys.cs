@@ -10,13 +10,16 @@ namespace Coordination.Recipes;
 /// <param name="warn">Receives a description of data that is ignored or damaged, once per write.</param>
 internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout layout, Action<string> warn)
 {
-    /// <summary>The name starts with the key delimiter, so it would not be useful as a key of its own.</summary>
+    /// <summary>
+    /// The name of the child that holds the keys that a znode cannot represent. It starts with the key delimiter, so it is unlikely to
+    /// collide with a real key.
+    /// </summary>
     public const string ExtraKeysName = ":extra-keys";
 
     /// <summary>The most levels that a key can have. The index of sections needs memory in proportion to a key's length times its depth.</summary>
     public const int MaxDepth = 100;
 
-    /// <summary>Includes the brackets of a list index, as in <c>servers[0].name</c>.</summary>
+    /// <summary>The characters that separate the segments of a Spring key, including the brackets in <c>servers[0].name</c>.</summary>
     private static readonly char[] SpringSeparators = ['/', '.', '[', ']'];
 
     private readonly Dictionary<ZnodePath, Znode> _znodes = [];
@@ -34,7 +37,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
     public bool HasRoot => Array.Exists(roots, _znodes.ContainsKey);
 
-    /// <summary>Whether there is nothing but roots without data.</summary>
+    /// <summary>Whether the copy contains no znodes other than empty roots.</summary>
     public bool IsBare => _znodes.All(pair => pair.Value.Data.IsEmpty && roots.Contains(pair.Key));
 
     /// <summary>Why <see cref="Values"/> must not be used, or null.</summary>
@@ -61,7 +64,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         foreach ((ZnodePath path, Znode? znode) in changes.Znodes)
             isWritten |= Store(path, znode, affected) && _znodes.ContainsKey(path);
 
-        // Deleted znodes go first, so that a rename that changes only the case is not reported as a duplicate.
+        // Process deleted znodes first, so that a rename that changes only the case is not reported as a duplicate key.
         foreach (ZnodePath path in affected.OrderBy(_znodes.ContainsKey))
             Update(path);
         if (layout == ConfigurationLayout.JsonDocument && !hadChildren && _childCounts.ContainsKey(roots[0]))

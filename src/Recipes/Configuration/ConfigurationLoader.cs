@@ -12,7 +12,10 @@ namespace Coordination.Recipes;
 internal sealed class ConfigurationLoader(
     CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
 {
-    /// <summary>Writes to ever more znodes postpone a reload by at most this many delays, or <see cref="LeastCap"/> if that is longer.</summary>
+    /// <summary>
+    /// Limits how long a stream of writes to different znodes can postpone a reload: this many reload delays, or <see cref="LeastCap"/> if
+    /// that is longer.
+    /// </summary>
     private const int MaxDelays = 20;
     private static readonly TimeSpan LeastCap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -45,7 +48,7 @@ internal sealed class ConfigurationLoader(
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
             _ = Task.Run(RunAsync, CancellationToken.None);
 
-        // A system timer needs a thread of the pool, and a starting application may have blocked them all.
+        // A timer needs a thread pool thread, and a starting application may have blocked all of them. Wait without a timer.
         if (source.Time == TimeProvider.System)
             return done.Wait(source.ConnectTimeout, CancellationToken.None);
 
@@ -85,7 +88,8 @@ internal sealed class ConfigurationLoader(
         ICoordinationClient client = _client = own ?? source.HostClient!;
         try
         {
-            // Even without ReloadOnChange, watch until the first load succeeds. The root may be missing or the values rejected.
+            // Even without ReloadOnChange, watch until the first load succeeds. A later change can create a missing root or fix rejected
+            // values.
             bool isLoaded;
             while (!(isLoaded = await TryLoadAsync(client, stop)) || source.ReloadOnChange || !provider.IsLoaded)
             {
@@ -153,7 +157,7 @@ internal sealed class ConfigurationLoader(
             reader.CollectChanges();
         }
 
-        // Only a change to another znode extends the wait, so a busy key cannot delay the others.
+        // Only a change to a znode that is not already pending extends the wait, so one frequently written key cannot delay the reload.
         long start = source.Time.GetTimestamp();
         for (int i = 0; (i < MaxDelays || source.Time.GetElapsedTime(start) < LeastCap) && _requests.IsEmpty; i++)
         {
@@ -183,8 +187,10 @@ internal sealed class ConfigurationLoader(
         }
     }
 
-    /// <summary>A request is served only by a read that starts after it.</summary>
-    /// <returns>Whether there is a new one.</returns>
+    /// <summary>
+    /// Assigns the queued reload requests to the next read. A read that started before a request could return older values.
+    /// </summary>
+    /// <returns>Whether any request was queued.</returns>
     private bool TakeRequests()
     {
         int before = _served.Count;

@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
-/// <summary>Keeps log lines until there is a logger, since configuration is read before logging exists. Bounded: the oldest go first.</summary>
+/// <summary>
+/// Buffers log entries until a logger is attached, because configuration is loaded before logging is set up. A full buffer drops its oldest
+/// entry.
+/// </summary>
 internal sealed partial class ConfigurationLog
 {
     private const int Capacity = 100;
@@ -15,7 +18,7 @@ internal sealed partial class ConfigurationLog
     private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
     private ILogger? _logger;
 
-    /// <summary>Hands over what was kept, and everything from now on.</summary>
+    /// <summary>Writes the buffered entries to the logger, and sends all later entries directly to it.</summary>
     /// <param name="logger">The application's log.</param>
     public void Attach(ILogger logger)
     {

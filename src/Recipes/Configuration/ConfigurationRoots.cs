@@ -2,12 +2,12 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Where the values of a source are.</summary>
+/// <summary>Determines the root znodes that a configuration source reads.</summary>
 internal static class ConfigurationRoots
 {
     private const string Shared = "application";
 
-    /// <summary>Validates the result of <see cref="Of"/>.</summary>
+    /// <summary>Returns the result of <see cref="Of"/> as validated paths.</summary>
     /// <param name="source">The source.</param>
     /// <returns>The paths.</returns>
     /// <exception cref="InvalidOperationException">One of them is not a valid path.</exception>
@@ -22,9 +22,9 @@ internal static class ConfigurationRoots
         return [.. Of(source).Select(static path => (ZnodePath)path)];
     }
 
-    /// <summary>The znodes whose subtrees are read.</summary>
+    /// <summary>Lists the znodes whose subtrees the source reads.</summary>
     /// <param name="source">The source.</param>
-    /// <returns>Their paths; a later one counts more than an earlier one.</returns>
+    /// <returns>The paths, in order of precedence. A later one overrides an earlier one.</returns>
     public static IEnumerable<string> Of(CoordinationConfigurationSource source)
     {
         if (source.Layout != ConfigurationLayout.SpringCloud)

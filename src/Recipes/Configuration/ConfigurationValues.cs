@@ -37,7 +37,7 @@ internal sealed class ConfigurationValues
     /// <summary>Whether another set has a different value for a key, or only one of the sets has the key.</summary>
     /// <param name="other">The other set.</param>
     /// <param name="key">The key.</param>
-    /// <returns>True if so.</returns>
+    /// <returns>True if the sets differ for this key.</returns>
     public bool Differs(ConfigurationValues other, string key) =>
         Keys.TryGetValue(key, out string? own) != other.Keys.TryGetValue(key, out string? value) || own != value;
 

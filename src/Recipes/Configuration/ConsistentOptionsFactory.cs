@@ -23,7 +23,7 @@ internal sealed class ConsistentOptionsFactory<[DynamicallyAccessedMembers(Dynam
                 return options;
         }
 
-        // A newer snapshot arrived while binding. Bind only once more, because a busy key can outdate every attempt.
+        // A newer snapshot arrived during binding. Retry only once, because a frequently written key could make a loop run forever.
         using var second = new SnapshotScope();
         return _inner.Create(name);
     }

@@ -28,7 +28,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private bool _isRootLost;
     private bool _hasListenerThrown;
 
-    /// <summary>Whether the server or the fallback file supplied any key. The application can also set keys, which do not count.</summary>
+    /// <summary>Whether the server or the fallback file supplied any key. Keys that the application sets itself do not count.</summary>
     private bool _hasLoadedKeys;
 
     public CoordinationConfigurationProvider(CoordinationConfigurationSource source)
@@ -52,13 +52,14 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>Whether a snapshot from the server has been accepted.</summary>
     public bool IsLoaded => _accepted is not null;
 
-    /// <summary>Whether the values in effect may not be the server's, because the latest load failed or was rejected.</summary>
+    /// <summary>Whether the values in effect may differ from the server's, because the latest load failed or was rejected.</summary>
     public bool IsStale => _failure is not null;
 
     /// <summary>Loads the current values. Blocks for at most the connect timeout.</summary>
     public override void Load()
     {
-        // A source that uses the host's client loads when the host is built. A change listener already sees the current values.
+        // Skip the load in two cases. A source that uses the host's client cannot load until the host is built. A change listener that
+        // calls Reload holds the lock, and already sees the current values.
         if (Source is { UsesHostClient: true, HostClient: null } || _gate.IsHeldByCurrentThread)
             return;
 
@@ -132,7 +133,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
         InstanceReport? Describe()
         {
-            // A report would create a missing chroot, which would then look like a root whose values were all removed.
+            // Do not report while the chroot is missing. Writing the report would create the chroot, and the source would then read it as
+            // an empty configuration.
             lock (_gate)
             {
                 return _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(
@@ -143,9 +145,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public void RefreshReport() => _reporter?.Wake();
 
-    /// <summary>Replaces values that the application rejected at startup with those of the fallback file, or none if that is allowed.</summary>
+    /// <summary>
+    /// Discards the server's values after the application rejected them at startup. The source uses the fallback file instead, or starts
+    /// empty if that is allowed.
+    /// </summary>
     /// <param name="reason">Why the values were rejected.</param>
-    /// <param name="rejection">The same without any value.</param>
+    /// <param name="rejection">The reason for the rollout report. It must not contain a configuration value.</param>
     public void RejectFirstLoad(Exception reason, string rejection)
     {
         lock (_gate)
@@ -193,7 +198,10 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         RefreshReport();
     }
 
-    /// <summary>The deletes turned out to be part of deleting the root. An optional source drops its values then, but not its file.</summary>
+    /// <summary>
+    /// Restores the state from before a series of deletes that ended with the deletion of the root. Every source restores its fallback
+    /// file. A required source also restores its values.
+    /// </summary>
     private void UndoDeletions(ConfigurationValues inEffect, ConfigurationValues? saved)
     {
         if (saved is not null && saved != _saved)
@@ -232,9 +240,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     }
 
     /// <summary>
-    /// The root of a required source disappears only by mistake or through data loss, so the values are kept. A source of the host can start
-    /// on an empty server, unless its fallback file shows that there used to be values. A lost root stays lost while it is only an
-    /// empty parent.
+    /// Whether the root is missing by mistake or through data loss, in which case a required source keeps its values. A source that uses
+    /// the host's client may start on an empty server, unless its fallback file has values. Re-creating a lost root as an empty znode does
+    /// not end the loss.
     /// </summary>
     private bool IsRootLost() => _keys.HasRoot
         ? _isRootLost && _keys.IsBare
@@ -269,7 +277,10 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         return true;
     }
 
-    /// <summary>A value that cannot be bound makes a listener throw. The source must keep watching, or it would miss the correction.</summary>
+    /// <summary>
+    /// Notifies the change listeners and catches their exceptions. A listener throws if a value cannot be bound, and the source must keep
+    /// watching to receive the corrected value.
+    /// </summary>
     private void NotifyListeners()
     {
         _hasListenerThrown = false;

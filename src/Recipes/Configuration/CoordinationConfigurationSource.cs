@@ -107,7 +107,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>Gets or sets the SASL options of the source's client.</summary>
     public SaslOptions Sasl { get; set; } = new();
 
-    /// <summary>Makes the client; set by tests.</summary>
+    /// <summary>Creates the client. Only tests set this property.</summary>
     internal Func<CoordinationConfigurationSource, ICoordinationClient>? ClientFactory { get; set; }
 
     /// <summary>Whether the source uses the host's client. It cannot load until <see cref="HostClient"/> is set.</summary>
@@ -122,10 +122,14 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>The host that uses the source, once it is built.</summary>
     internal HostConfiguration? Host { get; set; }
 
-    /// <summary>The providers that are not disposed, as keys. Another provider can wrap them, so the configuration may not list them.</summary>
+    /// <summary>
+    /// The set of this source's undisposed providers. The configuration may not list them, because another provider can wrap them.
+    /// </summary>
     internal ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
 
-    /// <summary>The clock of timeouts and delays. It is not the host's clock, because a frozen one would stop every reload.</summary>
+    /// <summary>
+    /// The clock for timeouts and delays. The host's clock is not used, because a test's frozen clock would stop every reload.
+    /// </summary>
     internal TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <inheritdoc/>

@@ -1,12 +1,15 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Remembers the values from before a series of deletes. A recursive delete removes the root last, and a slow one outlasts the quiet period.
+/// Remembers the values from before a series of deletes, so that they can be restored if the root is deleted too. A recursive delete
+/// removes the root last, and the source may reload several times before then.
 /// </summary>
 /// <param name="time">The clock.</param>
 internal sealed class DeletionRun(TimeProvider time)
 {
-    /// <summary>A delete that follows a longer pause starts a new series, so that a key that was removed on purpose does not return.</summary>
+    /// <summary>
+    /// A delete after a longer pause than this starts a new series, so that a key that was deliberately removed earlier is not restored.
+    /// </summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
 
     private long _lastDelete;

@@ -3,15 +3,15 @@ using System.Text.Json;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The last known values in a file: a flat JSON object, replaced as a whole, at first readable by its owner only since values may be secret. It is
-/// there for the day on which the values are gone, so it never takes over that there are none.
+/// Stores the last known values as a flat JSON object, and replaces the whole file on each write. Only the owner can read a new file,
+/// because values may be secret. An empty configuration never overwrites the file, because the file must survive a loss of the znodes.
 /// </summary>
 /// <param name="path">The file.</param>
-/// <param name="log">Where a failure is told; it never stops the application.</param>
+/// <param name="log">Receives file errors, which never stop the application.</param>
 internal sealed class FallbackFile(string path, ConfigurationLog log)
 {
     /// <summary>Reads the values.</summary>
-    /// <returns>Null if there is no readable file, or nothing in it.</returns>
+    /// <returns>The values, or null if the file is missing, unreadable or has no values.</returns>
     public Dictionary<string, string?>? TryRead()
     {
         try

@@ -21,7 +21,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
     private readonly ILogger _logger = services.RecipesLog();
 
-    /// <summary>The sources that have supplied the section of an options instance since it was last valid.</summary>
+    /// <summary>Pairs each options instance with the sources that have supplied its section since the instance was last valid.</summary>
     private readonly ConcurrentDictionary<(CoordinationConfigurationSource, ILiveOptions), bool> _suppliers = new();
     private volatile bool _isLoaded;
     private IDisposable? _changes;
@@ -32,7 +32,10 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     /// <summary>Resolved only after the first load, because the services that configure options may read the configuration.</summary>
     private IEnumerable<ILiveOptions> AllOptions => services.GetServices<ILiveOptions>();
 
-    /// <summary>The sources of <c>AddConfiguration</c>. They come from the container, because another provider can hide theirs.</summary>
+    /// <summary>
+    /// The sources that <c>AddConfiguration</c> added. They are resolved from the container, because the configuration does not list a
+    /// provider that another provider wraps.
+    /// </summary>
     private IEnumerable<CoordinationConfigurationSource> Sources => services.GetServices<Registration>().Select(static added => added.Source);
 
     private IEnumerable<CoordinationConfigurationProvider> Providers =>
@@ -70,7 +73,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }
     }
 
-    /// <summary>Connects a provider to the host's log and starts its reports. It can be called again.</summary>
+    /// <summary>Connects a provider to the host's log and starts its status reports. Calling this method twice is harmless.</summary>
     /// <param name="provider">A provider that has loaded.</param>
     public void Adopt(CoordinationConfigurationProvider provider)
     {
@@ -85,7 +88,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        // The reasons can quote values, so they appear only in the log.
+        // The health check omits the reasons, because they can quote secret values. The reasons appear only in the log.
         string[] problems =
         [
             .. Providers.Where(static provider => provider.IsStale)
@@ -113,7 +116,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }
         catch when (provider is IAsyncDisposable container)
         {
-            // The caller receives no host to dispose, and the client and an embedded server are already running.
+            // Dispose the container here. The caller receives no host to dispose, and the client and any embedded server are already
+            // running.
             Task.WaitAny(Task.Run(() => container.DisposeAsync().AsTask()));
             throw;
         }
@@ -136,7 +140,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         Array.ForEach(waiting, static provider => provider.Load());
 
-        // A process that starts while a value is invalid has no last valid object. The fallback file takes its place.
+        // At startup, invalid options have no earlier valid object to keep. Switch one source after another to its fallback file until the
+        // options are valid.
         List<CoordinationConfigurationProvider> rejected = [];
         foreach (CoordinationConfigurationProvider provider in waiting)
         {
@@ -149,7 +154,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         if (FirstError() is { } error)
             throw error;
 
-        // Only the last rejection is known to have been necessary.
+        // The last rejection made the options valid, so the earlier ones may have been unnecessary. Try the server's values of those
+        // sources again.
         foreach (CoordinationConfigurationProvider provider in rejected.SkipLast(1))
         {
             provider.RestoreFirstLoad();
@@ -174,7 +180,10 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         Array.ForEach(waiting, Adopt);
     }
 
-    /// <summary>Invalid options count against the sources that supply their section or did while they were valid, or against all if none does.</summary>
+    /// <summary>
+    /// Returns the options error that a source must report, or null. A source reports invalid options if it supplies their section, or did
+    /// when they were last valid. If no source supplies the section, every source reports the error.
+    /// </summary>
     private string? RejectionOf(CoordinationConfigurationProvider provider)
     {
         foreach (ILiveOptions options in AllOptions)

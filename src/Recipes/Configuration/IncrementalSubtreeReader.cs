@@ -76,10 +76,10 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
 
     private long SizeOf(ZnodePath path) => BytesPerZnode + path.Value.Length + (_read[path]?.Data.Length ?? 0);
 
-    /// <summary>The traversal is not atomic. Every znode that changes meanwhile is tracked and read again.</summary>
+    /// <summary>Reads every znode. The traversal is not atomic, so any znode that changes during it is tracked and read again.</summary>
     private async Task ReadAllAsync(CancellationToken cancellationToken)
     {
-        // A follower that lags must not answer with old values.
+        // Sync first, so that a lagging follower does not return old values.
         await client.SyncAsync(roots[0], cancellationToken);
         CollectChanges();
         _pending.Clear();
@@ -120,7 +120,7 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
         for (int i = 0; i < paths.Length; i++)
             _read[paths[i]] = znodes[i];
 
-        // Only the parent's stat has the zxid of a delete.
+        // Also read the parent of each deleted znode, because the zxid of a delete is recorded only in the parent's stat.
         _pending.UnionWith(paths.Where((path, i) => znodes[i] is null && !roots.Contains(path)).Select(static path => path.Parent).Except(paths));
     }
 

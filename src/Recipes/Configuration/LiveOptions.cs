@@ -18,7 +18,7 @@ internal interface ILiveOptions
     /// <returns>Why it is invalid, or null if it is valid.</returns>
     Exception? Check();
 
-    /// <summary>Like <see cref="Check"/>, but returns a reason that contains no value.</summary>
+    /// <summary>Like <see cref="Check"/>, but returns a reason that contains no configuration value.</summary>
     string? Rejection();
 }
 
@@ -94,7 +94,7 @@ internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccesse
             if (_tokens.Length > 0 && !Array.Exists(_tokens, static token => token.HasChanged))
                 return _error;
 
-            // The tokens are taken first, so that a change during binding causes another one.
+            // Get the change tokens before binding, so that a change during binding causes the options to be bound again.
             _tokens = [.. _sources.Select(static source => source.GetChangeToken())];
             try
             {

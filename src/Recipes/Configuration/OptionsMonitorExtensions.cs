@@ -12,7 +12,7 @@ namespace Microsoft.Extensions.Options;
 /// <summary>Provides extension methods that expose options as an observable sequence.</summary>
 public static class CoordinationOptionsMonitorExtensions
 {
-    // The monitor makes the options, and the comparison reads them.
+    // The trimmer must keep the constructor, which creates the options, and the properties, which the comparison reads.
     private const DynamicallyAccessedMemberTypes Members =
         DynamicallyAccessedMemberTypes.PublicParameterlessConstructor | DynamicallyAccessedMemberTypes.PublicProperties;
 
@@ -51,7 +51,10 @@ public static class CoordinationOptionsMonitorExtensions
             .DistinctUntilChanged(options => new OptionsState(options, onlyKnownType), OptionsState.Comparer);
     }
 
-    /// <summary>The monitor calls all its listeners in a row, on the thread that reloads: no subscriber may run there.</summary>
+    /// <summary>
+    /// Forwards the monitor's changes on the thread pool. The monitor calls its listeners one after another on the reloading thread, so a
+    /// subscriber that ran there would block the reload.
+    /// </summary>
     private static CompositeDisposable Follow<[DynamicallyAccessedMembers(Members)] TOptions>(
         IOptionsMonitor<TOptions> monitor, string name, IObserver<TOptions> observer, ILogger logger)
     {

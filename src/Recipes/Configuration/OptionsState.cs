@@ -10,10 +10,12 @@ namespace Coordination.Recipes;
 /// A copy of the values in an options object, for detecting changes. Two objects cannot be compared directly, because an
 /// <see cref="IConfigurationSection"/> in the older one already shows the new values.
 /// </summary>
-/// <remarks>What cannot be inspected counts as different: a value may be repeated, but none is missed.</remarks>
+/// <remarks>
+/// A value that cannot be inspected counts as changed. A subscriber may therefore receive a duplicate, but never misses a change.
+/// </remarks>
 internal sealed class OptionsState
 {
-    /// <summary>Computed properties can produce graphs and sequences that never end.</summary>
+    /// <summary>Limits the traversal, because computed properties can produce infinite object graphs and sequences.</summary>
     private const int MaxDepth = 32;
     private const int MaxParts = 200_000;
 
@@ -47,7 +49,10 @@ internal sealed class OptionsState
         }
     });
 
-    /// <summary>A record's generated equality is not used: it compares lists by reference and ignores the password in a URI.</summary>
+    /// <summary>
+    /// Whether to compare a type with its own <c>Equals</c>. A record's generated equality does not qualify, because it compares lists by
+    /// reference and ignores the password in a URI.
+    /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only checks which type declares Equals. A trimmed override is never called.")]
     private static bool HasOwnEquality(Type type) =>
         type.GetMethod(nameof(Equals), [type]) is { DeclaringType: { } declaring } equals

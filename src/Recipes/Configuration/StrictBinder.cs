@@ -7,8 +7,9 @@ using Microsoft.Extensions.Configuration;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Finds what .NET's reflection binder would silently get wrong. It drops a collection element that fails to bind, ignores a single value
-/// in place of a section, and turns an empty parent znode into an element. Its own strict mode is no help, because it rejects unknown keys.
+/// Detects values that .NET's reflection binder would silently bind incorrectly. That binder drops a collection element that fails to bind,
+/// ignores a single value in place of a section, and turns an empty parent znode into an element. Its strict mode cannot be used, because
+/// it also rejects unknown keys.
 /// </summary>
 [RequiresDynamicCode(UsesReflection)]
 [RequiresUnreferencedCode(UsesReflection)]
@@ -16,7 +17,7 @@ internal sealed class StrictBinder
 {
     private const string UsesReflection = "Inspects the options type with reflection.";
 
-    // Method groups, because the binding source generator rejects calls whose type is not known at compile time.
+    // Call the binder through delegates, because the binding source generator rejects a direct call whose type is unknown at compile time.
     private readonly Action<IConfiguration, object?> _bind = ConfigurationBinder.Bind;
     private readonly Func<IConfiguration, Type, object?> _get = ConfigurationBinder.Get;
     private readonly HashSet<string> _emptyElements = new(StringComparer.OrdinalIgnoreCase);
@@ -33,7 +34,7 @@ internal sealed class StrictBinder
         binder.VisitChildren(section, typeof(TOptions));
         bool hasFindings = binder._error is not null || binder._emptyElements.Count > 0;
 
-        // A delegate that produces another result than the binder has its own rules for the values.
+        // The findings apply only if the application's delegate binds like the reflection binder. Any other delegate has its own rules.
         if (hasFindings && (custom is null || binder.BindsAlike(section, custom)))
             section = binder._error is { } error ? throw error : binder.WithoutEmptyElements(section);
         (custom ?? binder._bind)(section, options);
@@ -141,7 +142,7 @@ internal sealed class StrictBinder
         }
         catch (Exception)
         {
-            // The exception and its inner ones can quote the value.
+            // Write a new message, because the exception and its inner exceptions can quote a secret value.
             string name = (Nullable.GetUnderlyingType(type) ?? type).Name;
             _error = ConfigurationRejection.Unbindable($"{section.Path} is not {ConfigurationRejection.WithArticle(name)}.");
         }
@@ -159,7 +160,7 @@ internal sealed class StrictBinder
         }
         catch (Exception)
         {
-            // If it was the delegate that threw, it throws again when it fills the real object.
+            // No error is lost here: a delegate that threw will throw again when it binds the real options object.
             return false;
         }
     }

@@ -3,11 +3,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One or more subtrees as they stood at one moment.</summary>
+/// <summary>A consistent snapshot of one or more subtrees.</summary>
 /// <param name="Znodes">Every znode that exists.</param>
 internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
 {
-    /// <summary>A tree with more znodes than this is no configuration; reading stops rather than filling the memory.</summary>
+    /// <summary>The most znodes that a configuration can have. The limit keeps a wrong root from exhausting memory.</summary>
     public const int MaxZnodes = 50_000;
 
     private const int MaxPasses = 10;
@@ -36,18 +36,18 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     }
 
     /// <summary>
-    /// Reads subtrees. Data and children are read once, then every stat a second time: if nothing differs, each znode was unchanged from
-    /// its first to its second reading, hence all of them stood so together at the moment between the two passes.
+    /// Reads subtrees in two passes: first the data and children, and then every stat again. If no stat differs, the result is a consistent
+    /// snapshot of the moment between the passes.
     /// </summary>
     /// <param name="client">The client.</param>
-    /// <param name="roots">The roots, none below another.</param>
-    /// <param name="cancellationToken">Cancels.</param>
+    /// <param name="roots">The roots, none under another.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The snapshot, or null if the tree changed meanwhile.</returns>
     /// <exception cref="InvalidDataException">The tree is too large.</exception>
     public static async Task<SubtreeSnapshot?> TryReadAsync(
         ICoordinationClient client, IReadOnlyList<ZnodePath> roots, CancellationToken cancellationToken)
     {
-        // Once, so that a server that lags behind does not answer with the past.
+        // Sync first, so that a lagging server does not return old values.
         await client.SyncAsync(roots[0], cancellationToken);
         var read = new List<Entry>();
         var absent = new List<ZnodePath>();
@@ -89,13 +89,13 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
         Task<ZnodeChildren> children = client.GetChildrenAsync(path, cancellationToken).AsTask();
         try
         {
-            // Together: if both fail, neither goes unobserved.
+            // Await both tasks together, so that neither exception goes unobserved if both fail.
             await Task.WhenAll(data, children);
             return await data is { } znode ? new(znode, await children) : null;
         }
         catch (ZnodeNotFoundException)
         {
-            // Deleted between two readings; the caller starts over, or it is the root and there is nothing.
+            // The znode is missing. If it was deleted during the read, the caller starts again. If it is a root, its subtree is empty.
             return null;
         }
     }

@@ -3,7 +3,10 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
-/// <summary>Words the reason for a report. Text that the application composed can contain a value, so it is left to the instance's log.</summary>
+/// <summary>
+/// Composes the rejection reason for a rollout report. Messages that the application wrote can contain secret values, so they appear only
+/// in the instance's log.
+/// </summary>
 internal static class ConfigurationRejection
 {
     public const string SeeLog = "See the instance's log.";
@@ -15,7 +18,9 @@ internal static class ConfigurationRejection
 
     public static string WithArticle(string type) => (type[0] is 'A' or 'E' or 'I' or 'O' ? "an " : "a ") + type;
 
-    /// <summary>The binder quotes a value that it cannot convert, and so does the inner exception. The value may be a secret.</summary>
+    /// <summary>
+    /// Removes the value from a conversion error. The binder's message and its inner exception both quote the value, which may be a secret.
+    /// </summary>
     public static Exception WithoutValue(Exception error)
     {
         int at = error.Message.LastIndexOf(" at '", StringComparison.Ordinal);
@@ -50,7 +55,10 @@ internal static class ConfigurationRejection
         _ => null,
     };
 
-    /// <summary>Extracts the members from the message of a data annotation, whose other text the application can compose.</summary>
+    /// <summary>
+    /// Extracts only the member names from a data annotation's failure message. The application can customize the rest, so it may contain a
+    /// value.
+    /// </summary>
     private static string OfAnnotation(string failure, Type options)
     {
         string[] parts = failure.Split('\'', 5);

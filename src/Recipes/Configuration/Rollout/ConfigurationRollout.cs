@@ -108,7 +108,7 @@ public sealed class ConfigurationRollout
             }
             catch (Exception e) when (e is OperationCanceledException or ConnectionUnavailableException or SessionLostException)
             {
-                // After the timeout, the last results are returned. An outage of this client may end before then.
+                // After a timeout, the loop ends with the last results. After a connection error, it polls again until the timeout.
                 cancellationToken.ThrowIfCancellationRequested();
             }
         }
@@ -145,7 +145,7 @@ public sealed class ConfigurationRollout
 
     private static async Task<Entry[]> ListAsync(ICoordinationClient client, ZnodePath root, Scope? scope, CancellationToken cancellationToken)
     {
-        // A follower that lags would omit an instance that has just started.
+        // Sync first, because a lagging follower would omit an instance that has just started.
         await client.SyncAsync(root, cancellationToken);
         List<ZnodePath> paths = [];
         foreach (ZnodePath directory in RolloutPaths.AllOf(RolloutPaths.Status, root))
@@ -156,11 +156,11 @@ public sealed class ConfigurationRollout
             }
             catch (ZnodeNotFoundException)
             {
-                // No instance with this chroot reports.
+                // The directory does not exist, so no instance with this chroot has reported.
             }
         }
 
-        // A report that cannot be read may concern the subtree.
+        // Keep a report that cannot be read, because its instance may use the subtree.
         return Array.FindAll(
             await ReadAsync(client, paths, cancellationToken), entry => scope is null || entry.Report?.Zxids.ContainsKey(scope.Subtree) != false);
     }

@@ -2,10 +2,16 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Locates the znodes that describe a root. They are at the top of the client's tree, outside every root but <c>/</c>.</summary>
+/// <summary>
+/// Locates the znodes that hold a root's reports and history. They are directly under the client's chroot, so they are outside every
+/// configuration root except <c>/</c>.
+/// </summary>
 internal static class RolloutPaths
 {
-    /// <summary>Holds the reports. Like the next name, it starts with the key delimiter, so it would not be useful as a key.</summary>
+    /// <summary>
+    /// The name of the znode that holds the reports. Both reserved names start with the key delimiter, so they are unlikely to collide with
+    /// a real key.
+    /// </summary>
     public const string Status = ":config-status";
 
     /// <summary>Holds the history. It is separate from the reports because it needs another ACL.</summary>
@@ -26,11 +32,14 @@ internal static class RolloutPaths
         yield return Of(area, root);
     }
 
-    /// <summary>Whether a znode is one of the two areas or is under one. Such znodes are never configuration.</summary>
+    /// <summary>Whether a znode is at or under the status znode or the history znode. Such znodes are never configuration.</summary>
     public static bool IsReserved(ZnodePath path) =>
         path.Value.Contains("/:config-", StringComparison.Ordinal) && path.Value.Split('/').Any(static name => name is Status or History);
 
-    /// <summary>Returns the znode to read after a change, or null for none. Creating or deleting an area changes its parent's stat.</summary>
+    /// <summary>
+    /// Returns the znode to read after a change, or null for none. For the status or history znode, that is the parent, because creating or
+    /// deleting a child changes the parent's stat.
+    /// </summary>
     public static ZnodePath? AffectedBy(ZnodePath changed) =>
         !IsReserved(changed) ? changed : IsReserved(changed.Parent) ? default(ZnodePath?) : changed.Parent;
 

@@ -31,7 +31,8 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
             if (target is null)
                 return (RolloutState.Unknown, "This client has no permission to read the instance's configuration.", false);
 
-            // A source that cannot read a state does not know its zxid. Its rejection counts if it is newer than that state.
+            // A source whose read failed does not know the zxid of the change. Its rejection counts if the report was written after that
+            // change.
             isProcessed &= report.ReadFailed ? writtenAt > target : target == 0 ? processed == 0 : processed >= target;
         }
 

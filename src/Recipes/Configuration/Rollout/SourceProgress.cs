@@ -53,7 +53,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     {
         lock (_gate)
         {
-            // Two profiles can name the same subtree. The last one has the zxid.
+            // Two profiles can name the same subtree. Only the last entry has its zxid recorded, so that entry overwrites the earlier one.
             Dictionary<string, long> zxids = new(StringComparer.Ordinal);
             for (int i = 0; i < subtrees.Length; i++)
                 zxids[RolloutPaths.Relative(subtrees[i], root).Value] = _zxids[i];

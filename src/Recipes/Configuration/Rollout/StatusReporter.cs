@@ -29,7 +29,10 @@ internal sealed class StatusReporter(
     private long _owner;
     private bool _hasWarned;
 
-    /// <summary>Starts the loop and blocks until its first attempt ends, so that a write that follows the start finds this instance.</summary>
+    /// <summary>
+    /// Starts the loop and blocks until the first report has been attempted, so that a rollout that begins after startup finds this
+    /// instance.
+    /// </summary>
     public void Start()
     {
         Wake();
@@ -53,7 +56,7 @@ internal sealed class StatusReporter(
             using IDisposable sessions = client.SessionChanges.Subscribe(_ => Wake(), static _ => { }, Dispose);
             await foreach (bool _ in _wake.Reader.ReadAllAsync(_stop.Token))
             {
-                // Describing waits for change listeners, so it must not run on the client's I/O thread.
+                // Building the report waits for change listeners, so it must not run on the client's I/O thread.
                 await Task.Yield();
                 bool hasSent = await ReportAsync(_stop.Token);
                 _firstAttempt.Set();
@@ -130,7 +133,7 @@ internal sealed class StatusReporter(
         }
     }
 
-    /// <summary>The client can outlive the source.</summary>
+    /// <summary>Deletes the report explicitly, because the client and its session can outlive the source.</summary>
     private async Task RemoveAsync()
     {
         try

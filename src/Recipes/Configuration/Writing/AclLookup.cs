@@ -11,7 +11,10 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
     private readonly Dictionary<ZnodePath, IReadOnlyList<Acl>?> _acls = [];
     private readonly HashSet<ZnodePath> _created = [.. plan.Steps.Where(static step => step.Type == OpCode.Create).Select(static step => step.Path)];
 
-    /// <summary>Returns an ACL for a create. The server hides password hashes from a client without the admin permission.</summary>
+    /// <summary>
+    /// Returns an ACL for use in a create, or throws if its password hashes are masked. The server masks them for a client without the
+    /// admin permission.
+    /// </summary>
     /// <param name="acl">The ACL as it was read.</param>
     /// <param name="path">The znode that needs it, for the message.</param>
     public static IReadOnlyList<Acl>? RequireComplete(IReadOnlyList<Acl>? acl, ZnodePath path) =>
@@ -37,11 +40,13 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
         }
     }
 
-    /// <summary>A new key gets the ACL of its section, so that it is readable by the same applications and by no others.</summary>
+    /// <summary>
+    /// Returns a znode's ACL. A new key inherits the ACL of its section, so that exactly the same applications can read it.
+    /// </summary>
     /// <returns>Null for the client's default.</returns>
     public async Task<IReadOnlyList<Acl>?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
     {
-        // The parent of a Spring Cloud context is still part of the configuration.
+        // Compare with the source's root, not the plan's, so that a new Spring Cloud context inherits the ACL of its parent.
         if (!path.IsAtOrBelow(plan.Before.Source.Root))
             return null;
 
@@ -66,7 +71,8 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
         }
         catch (ZnodeNotFoundException)
         {
-            // It is a missing parent, or it was just deleted and the transaction reports that.
+            // The znode is a parent that does not exist yet, or it was just deleted. In the second case, the transaction reports the
+            // conflict.
             return null;
         }
     }

@@ -12,7 +12,10 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
     private const int ListedKeys = 10;
 
-    /// <summary>Finds the directory. The deepest one is used, because every client that sees another one also sees it.</summary>
+    /// <summary>
+    /// Finds and reads the history's directory. If several chroots have one, the deepest is used, because clients with a shallower chroot
+    /// can also reach it.
+    /// </summary>
     public async Task<HistoryHead> ReadHeadAsync(CancellationToken cancellationToken)
     {
         HistoryHead? used = null;
@@ -113,7 +116,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 revisions.Add(new() { Number = number--, Kind = ConfigurationRevisionKind.Gap });
         }
 
-        // Without the newest record, there is no state to return to.
+        // The newest revision's record is missing, so no rollback is possible.
         if (number == head.State.Revision)
             return [];
 
@@ -131,7 +134,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         Dictionary<ZnodePath, ZnodeContent> contents = [];
         foreach (ZnodePath revision in changes.Select(head.PathOf))
         {
-            // A child that was deleted or rewritten would restore a state that never existed.
+            // Reject a revision if one of its children was deleted or rewritten. A rollback would otherwise restore a state that never
+            // existed.
             ZnodeChildren parts = await client.GetChildrenAsync(revision, cancellationToken);
             if (parts.Names.Count == 0 || parts.Stat.Cversion != parts.Names.Count)
                 throw Damaged(revision);
@@ -143,7 +147,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 if (part is not { Stat.Version: 0 } || ZnodeContent.TryDeserialize(root, part.Data) is not { } znodes)
                     throw Damaged(path);
 
-                // The oldest data applies, with the last ACL that this znode had before it was deleted, unless that has more readers.
+                // Changes are read newest first, so each znode ends up with its oldest data. It keeps its most recent ACL, unless that ACL
+                // would let more clients read the old data.
                 foreach ((ZnodePath znode, byte[]? data) in znodes)
                 {
                     IReadOnlyList<Acl> last = contents.GetValueOrDefault(znode)?.Acl ?? acl;
@@ -209,7 +214,10 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         }
     }
 
-    /// <summary>A new history goes beside the deepest reports, so that clients with the applications' chroot see it too.</summary>
+    /// <summary>
+    /// Chooses the directory of a new history: in the deepest chroot that has reports, so that clients with the applications' chroot can
+    /// also reach it.
+    /// </summary>
     private async Task<ZnodePath> ChooseDirectoryAsync(CancellationToken cancellationToken)
     {
         foreach ((ZnodePath reports, ZnodePath history) in
@@ -229,7 +237,10 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         return RolloutPaths.Of(RolloutPaths.History, root);
     }
 
-    /// <summary>A root is often protected only after its first import. Its open revisions can hold current secrets, and can be forged.</summary>
+    /// <summary>
+    /// If the root is protected but its history is still open to everyone, deletes all revisions and protects the history. This is common
+    /// after a first import. The open revisions could reveal current secrets, or could have been forged.
+    /// </summary>
     /// <returns>The number of revisions that were deleted.</returns>
     private async Task<int> RestrictAsync(ZnodePath directory, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
     {
@@ -239,7 +250,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         if (IsOpen(acl) || !IsOpen((await client.GetAclAsync(directory, cancellationToken)).Entries))
             return 0;
 
-        // The ACL changes last, so that the next change completes an interrupted purge.
+        // Set the ACL last. If the purge is interrupted, the directory is still open, so the next change repeats the purge.
         int purged = await TrimAsync(directory, keep: 0, cancellationToken);
         await client.SetAclAsync(directory, acl, expectedVersion: null, cancellationToken);
         return purged;

@@ -96,7 +96,7 @@ public static class ConfigurationLocator
     {
         List<Entry> entries = [];
 
-        // No key is deeper, and each level costs a request.
+        // Limit the search to the maximum depth of a key, because each level costs a request.
         foreach (ZnodePath parent in RolloutPaths.AllOf(area, path).TakeLast(ConfigurationKeys.MaxDepth).Select(static own => own.Parent))
         {
             foreach (string name in await NamesAsync(client, parent, cancellationToken))

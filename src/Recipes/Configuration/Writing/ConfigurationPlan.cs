@@ -8,10 +8,10 @@ namespace Coordination.Recipes;
 /// <summary>Represents a change that is checked and ready for <see cref="ConfigurationWriter.CommitAsync"/>.</summary>
 public sealed class ConfigurationPlan
 {
-    /// <summary>The header of an operation, the length of its path, and its version or flags.</summary>
+    /// <summary>The size of an operation's header, its path length field, and its version or flags.</summary>
     private const int BytesPerOperation = 17;
 
-    /// <summary>The ACL that allows everything to everyone.</summary>
+    /// <summary>The encoded size of the ACL that allows everything to everyone.</summary>
     private const int BytesPerAcl = 27;
 
     /// <summary>Creates a plan that writes nothing.</summary>
@@ -27,11 +27,12 @@ public sealed class ConfigurationPlan
         Dictionary<string, string?>? target,
         IEnumerable<ZnodePath> guarded)
     {
-        // A root with a default stat would count as a missing chroot.
+        // Give the znodes a nonzero czxid, because a root with a default stat would be treated as a missing chroot.
         Before = before;
         After = ConfigurationSnapshot.From(before.Source, desired.Select(static pair => new Znode(pair.Key, pair.Value, new() { Czxid = 1 })));
 
-        // Damaged znodes can be repaired one at a time.
+        // If the stored data is already invalid, allow a znode edit whose result is still invalid, so that damaged znodes can be repaired
+        // one at a time.
         string? problem = target is null ? (before.Snapshot.Error is null ? After.Error : null)
             : After.Error ?? ConfigurationKeyChange.Between(target, After.Values)
                 .Select(static wrong => $"The key '{wrong.Key}' cannot be stored so that applications read it back unchanged.")
@@ -72,7 +73,9 @@ public sealed class ConfigurationPlan
     /// <summary>The content that the plan restores. A znode that is created again gets its former ACL.</summary>
     internal Dictionary<ZnodePath, ZnodeContent> Contents { get; init; } = [];
 
-    /// <summary>The revision that the plan returns to. Such a plan fails after any newer revision.</summary>
+    /// <summary>
+    /// The revision that a rollback returns to, or null for another plan. A rollback fails if a revision is added before its commit.
+    /// </summary>
     internal long? Revision { get; set; }
 
     private static List<TransactionStep> StepsOf(

@@ -12,7 +12,9 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     private readonly ConfigurationHistory _history = new(client, plan.Before.Root);
     private readonly AclLookup _acls = new(client, plan);
 
-    /// <summary>Every conflict has the same code, so that callers need only one check.</summary>
+    /// <summary>
+    /// Creates the exception for a failed commit. Every kind of conflict gets the same error code, so that callers need only one check.
+    /// </summary>
     public static CoordinationException Failure(ErrorCode error, ZnodePath path) => error switch
     {
         _ when IsConflict(error) =>
@@ -53,7 +55,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             }
             catch (CoordinationException e) when (e.Code is ErrorCode.NoAuth or ErrorCode.BadArguments)
             {
-                // Nothing was committed. If the change itself is the cause, it fails again without the revision.
+                // Nothing was committed, so send the change again without its revision. If the change itself caused the error, that attempt
+                // fails too.
                 problem = e.Code == ErrorCode.NoAuth ? e.Message : "With the old values, the request is too large.";
                 break;
             }
@@ -89,7 +92,10 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private static bool IsConflict(ErrorCode error) => error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty;
 
-    /// <summary>A transaction cannot set an ACL. A reader that an administrator added to the same znode may see its old values.</summary>
+    /// <summary>
+    /// Whether restoring an old value would expose it to new readers. A transaction cannot set an ACL, so the value gets the znode's
+    /// current one. Added readers are accepted only if the znode has not been re-created and is not public.
+    /// </summary>
     private static bool Exposes(ZnodeContent? restored, ZnodeContent current) =>
         restored is { Data.Length: > 0, Acl: { } earlier } && current.Acl is { } acl
         && AclLookup.AddsReaders(acl, earlier) && (current.Zxid > restored.Zxid || AclLookup.IsPublic(acl));
@@ -190,7 +196,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private async Task<string?> TryPurgeExposedAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
     {
-        // A znode can lose a reader only if an ACL was set, or if another client created the znode again.
+        // Skip the check unless a znode may have lost a reader. That happens only if its ACL was set, or if another client re-created it.
         StoredConfiguration before = plan.Before;
         if (before.Head.Stat is null || !(before.Znodes.Values.Any(static znode => znode.Stat.Aversion > 0) || before.Head.HasGap(before)))
             return null;
@@ -213,7 +219,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {
-            // The change is committed, and the next one trims the history.
+            // Ignore the failure. The change is already committed, and the next change trims the history.
         }
     }
 

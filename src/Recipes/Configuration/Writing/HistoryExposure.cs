@@ -5,8 +5,8 @@ namespace Coordination.Recipes;
 
 /// <summary>Purges the revisions whose old values have a reader that their znode no longer has.</summary>
 /// <remarks>
-/// Restricting a record instead would change the ACL with which a rollback restores the other znodes in that record. Earlier revisions are
-/// purged too, because a rollback to them needs the exposed one.
+/// The revisions are deleted instead of given a stricter ACL, because a rollback restores all znodes in a record with that record's ACL.
+/// Earlier revisions are deleted too, because a rollback to them needs the exposed revision.
 /// </remarks>
 internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root, ZnodePath directory)
 {
@@ -41,7 +41,10 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
         }
     }
 
-    /// <summary>The server masks digests for a client without the admin permission. Then only the user names can be compared.</summary>
+    /// <summary>
+    /// Whether a record has a reader that the znode no longer has. If the server has masked the digests, as it does for a client without
+    /// the admin permission, only the user names are compared.
+    /// </summary>
     private static bool Exposes(IReadOnlyList<Acl> record, IReadOnlyList<Acl> current)
     {
         static Acl Masked(Acl entry) => entry.Scheme == "digest" ? entry with { Id = $"{entry.Id?.Split(':')[0]}:x" } : entry;
@@ -81,7 +84,7 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
             }
             catch (AccessDeniedException)
             {
-                // The record is protected, and only its readers can check it.
+                // This client cannot read the record, so it leaves the check to a client that can.
             }
         }
 
@@ -107,7 +110,7 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
             }
             catch (AccessDeniedException)
             {
-                // This client has read the old value but may not read the znode.
+                // This client can read the old value but not the znode. An empty ACL makes the value count as exposed.
                 return [];
             }
         }

@@ -8,14 +8,14 @@ namespace Coordination.Recipes;
 
 /// <summary>The data of a history's directory. Each recorded change rewrites it, which orders the revisions.</summary>
 /// <param name="Revision">The newest recorded revision.</param>
-/// <param name="BasedOn">The newest write that its writer had seen.</param>
-/// <param name="ZnodeCount">The number of znodes that it left.</param>
-/// <param name="Layout">The layout that its writer used.</param>
+/// <param name="BasedOn">The zxid of the newest write that the revision's writer had seen.</param>
+/// <param name="ZnodeCount">The number of znodes after that revision.</param>
+/// <param name="Layout">The layout that the revision's writer used.</param>
 internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount, ConfigurationLayout Layout);
 
 /// <summary>The data of a revision's znode. The old values are in its children, one child for each ACL.</summary>
 /// <param name="Id">Identifies the transaction after a lost reply.</param>
-/// <param name="FollowsGap">Whether the previous number stands for writes that are not recorded.</param>
+/// <param name="FollowsGap">Whether the previous revision number represents a gap: writes that the history does not record.</param>
 /// <param name="Author">The author.</param>
 /// <param name="Message">The author's message.</param>
 /// <param name="Keys">The first keys that changed.</param>
@@ -29,7 +29,7 @@ internal sealed record HistoryEntry(Guid Id, bool FollowsGap, string Author, str
 /// <param name="Problem">Why the history cannot be used, or null.</param>
 internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, HistoryState? State = null, Exception? Problem = null)
 {
-    /// <summary>Names another directory with revisions of the same root, or is null.</summary>
+    /// <summary>A warning that names a second history directory of the same root, or null if there is none.</summary>
     public string? Warning { get; init; }
 
     /// <summary>Whether the znodes were written after the newest revision. It compares zxids, because a hash could reveal a weak secret.</summary>

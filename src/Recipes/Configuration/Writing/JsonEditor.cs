@@ -37,7 +37,10 @@ internal sealed class JsonEditor
     public static string Quote(string? text) =>
         text is null ? "null" : $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
-    /// <summary>The provider reads a number as it is written, but reads <c>true</c> as <c>True</c>.</summary>
+    /// <summary>
+    /// Formats a value as JSON, keeping a number or Boolean unquoted. The provider reads a number as it is written, but reads <c>true</c>
+    /// as <c>True</c>.
+    /// </summary>
     private static string LiteralOf(string? value, bool wasString) => value switch
     {
         "True" or "False" when !wasString => value.ToLowerInvariant(),
@@ -46,7 +49,10 @@ internal sealed class JsonEditor
         _ => Quote(value),
     };
 
-    /// <summary>A part that is both a key and a section has no JSON form, so its members move up with names such as <c>a:b</c>.</summary>
+    /// <summary>
+    /// Lists the members to write for a section. JSON cannot give one name both a value and children, so such children are written beside
+    /// the value with names such as <c>a:b</c>.
+    /// </summary>
     private static IEnumerable<(string Name, JsonPart Part)> MembersOf(JsonPart section, string prefix) => section.Members
         .Where(static member => member.HasKeys)
         .SelectMany(member => (member.Literal is null ? [] : MembersOf(member, prefix + member.Name + KeySections.Delimiter))
@@ -103,7 +109,9 @@ internal sealed class JsonEditor
         _text.Append(isArray ? ']' : '}');
     }
 
-    /// <summary>A line comment must not swallow what follows it.</summary>
+    /// <summary>
+    /// Appends the text between two members. It adds a line break after a line comment, which would otherwise hide the next member.
+    /// </summary>
     private void AppendGap(string after, string lead) =>
         _text.Append(after).Append(after.Contains("//", StringComparison.Ordinal) && lead is not ['\r' or '\n', ..] ? _newLine : "").Append(lead);
 }

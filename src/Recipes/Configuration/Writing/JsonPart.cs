@@ -26,6 +26,9 @@ internal sealed class JsonPart(string name)
     /// <summary>The text before the closing bracket, or null if there were no members.</summary>
     public string? Closing { get; set; }
 
-    /// <summary>A section without keys is left out, because an empty object would be a key with a null value.</summary>
+    /// <summary>
+    /// Whether the part contains a key. A section without keys is not written, because an empty object would be read as a key with a null
+    /// value.
+    /// </summary>
     public bool HasKeys => Literal is not null || Members.Exists(static member => member.HasKeys);
 }

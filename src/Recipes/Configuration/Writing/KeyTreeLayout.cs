@@ -12,7 +12,9 @@ internal sealed class KeyTreeLayout
     private readonly Dictionary<ZnodePath, ReadOnlyMemory<byte>> _desired = [];
     private readonly SortedDictionary<string, string?> _extraKeys = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Keys are case-insensitive and paths are not, so a new key follows the spelling of the sections that exist.</summary>
+    /// <summary>
+    /// The znode of each known section. Keys are case-insensitive and paths are not, so a new key must reuse the existing spelling.
+    /// </summary>
     private readonly Dictionary<string, ZnodePath> _spellings = new(StringComparer.OrdinalIgnoreCase);
 
     private KeyTreeLayout(StoredConfiguration layer)
@@ -57,7 +59,8 @@ internal sealed class KeyTreeLayout
         bool isInOwnZnode = own.Length > 0 && own[^1] == suppliers[^1];
         bool isUnchanged = isInOwnZnode && _layer.Snapshot.Values[key] == value;
 
-        // The provider would remove a byte-order mark from the start of a znode.
+        // A null value, or one that starts with a byte-order mark, must go into the extra keys. The provider would strip the mark from a
+        // znode's data.
         bool fits = isUnchanged || value is not (null or ['\ufeff', ..]);
         if (!fits || (own.Length > 0 ? own[^1] : NewPath(key)) is not { } chosen)
         {

@@ -131,7 +131,7 @@ public sealed class StoredConfiguration
                 desired.Remove(path);
         }
 
-        // Applications keep their values if the root disappears or its document is blank.
+        // Keep the root, and write {} instead of a blank document. Applications would otherwise keep their previous values.
         desired.TryAdd(Root, ReadOnlyMemory<byte>.Empty);
         if (Source.Layout == ConfigurationLayout.JsonDocument && desired[Root].IsEmpty)
             desired[Root] = "{}\n"u8.ToArray();
@@ -147,7 +147,10 @@ public sealed class StoredConfiguration
 
     private static Dictionary<string, string?> Copy(IEnumerable<KeyValuePair<string, string?>> keys) => new(keys, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>A key with an empty or null value may stand for an empty array or object. It goes away when it gets its first child.</summary>
+    /// <summary>
+    /// Adds keys to the kept ones. A kept key with an empty or null value may represent an empty array or object, so it is removed when it
+    /// gets its first child.
+    /// </summary>
     private static Dictionary<string, string?> Merge(IReadOnlyDictionary<string, string?> kept, Dictionary<string, string?> added)
     {
         Dictionary<string, string?> target = Copy(kept);

@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// <summary>What a znode held before a change. Restoring the bytes also restores the spelling of keys, comments and encodings.</summary>
 /// <param name="Data">The data, or null if the znode did not exist.</param>
 /// <param name="Acl">The znode's ACL, if it is known.</param>
-/// <param name="Zxid">A zxid at which the znode existed. A znode with a later czxid is another one at the same path.</param>
+/// <param name="Zxid">A zxid at which the znode existed. A znode at the same path with a later czxid has been re-created since.</param>
 internal sealed record ZnodeContent(byte[]? Data, IReadOnlyList<Acl>? Acl, long Zxid = 0)
 {
     public static ZnodeContent Missing { get; } = new(Data: null, Acl: null);
