@@ -136,7 +136,10 @@ public static class CoordinationConfigurationBuilderExtensions
         return builder;
     }
 
-    /// <summary>The delegate may call the reflection binder. With Native AOT, it calls the generated one, which drops no element.</summary>
+    /// <summary>
+    /// Binds with the application's delegate, and checks for dropped values because the delegate may call the reflection binder. Native AOT
+    /// needs no check, because its generated binder drops no element.
+    /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The check applies only if the delegate binds like reflection.")]
     private static void BindWith<TOptions>(Action<IConfiguration, TOptions> bind, IConfiguration values, TOptions options)
         where TOptions : class
@@ -185,7 +188,10 @@ public static class CoordinationConfigurationBuilderExtensions
             .ValidateOnStart();
     }
 
-    /// <summary>The binder would skip a section that is a single value, and the options would silently have their defaults.</summary>
+    /// <summary>
+    /// Returns the section to bind, or throws if it is a single value. The binder would skip such a section, and the options would silently
+    /// keep their defaults.
+    /// </summary>
     private static IConfiguration SectionOf(IConfiguration root, string path)
     {
         if (path.Length == 0)

@@ -32,7 +32,7 @@ public static class CoordinationDiscoveryBuilderExtensions
         if (builder.Services.Has<IServiceRegistration>(own))
             return builder;
 
-        // Whether there is a readiness tag is known only when the options are.
+        // Always add the health check services, because the options that may name a readiness tag are not resolved until later.
         builder.Services.AddHealthChecks();
         builder.Services.AddKeyedSingleton(own, (services, _) => new HostedServiceRegistration(
             services.Recipes(key),

@@ -33,7 +33,7 @@ public static class CoordinationHostBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
 
-        // An Aspire AppHost passes a resource name to a method of this name. Here it would be taken for a host name.
+        // Aspire's integrations take a resource name in this position. Reject such a name, which would otherwise be treated as a host name.
         if (builder.Configuration.GetConnectionString(connectionString) is not null)
         {
             throw new ArgumentException(

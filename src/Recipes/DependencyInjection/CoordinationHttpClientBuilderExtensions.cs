@@ -39,7 +39,8 @@ public static class CoordinationHttpClientBuilderExtensions
         builder.Services.AddKeyedSingleton(name, (services, _) => new ServiceRouter(
             Directory(services, serviceKey), services.OptionsNamed<ServicePickerOptions>(name), services.GetService<TimeProvider>() ?? TimeProvider.System));
 
-        // After all that configures the client, so that it holds for a primary handler given later, and no setting is overridden.
+        // PostConfigure runs after all other configuration of the client, so the adjustment also covers a primary handler that is set
+        // later.
         builder.Services.PostConfigure<HttpClientFactoryOptions>(name, static o => o.HttpMessageHandlerBuilderActions.Add(HandlerPipeline.Adjust));
         return builder.AddHttpMessageHandler(services => new ServiceDiscoveryHandler(services.GetRequiredKeyedService<ServiceRouter>(name)));
     }

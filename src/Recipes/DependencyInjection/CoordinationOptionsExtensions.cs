@@ -25,7 +25,7 @@ public static class CoordinationOptionsExtensions
         return services;
     }
 
-    /// <summary>Hands over the kept log lines when the host starts.</summary>
+    /// <summary>Writes the buffered log entries to the application's log when the host starts.</summary>
     /// <param name="services">The container.</param>
     private sealed class ConfigurationLogHandover(IServiceProvider services) : IHostedService
     {

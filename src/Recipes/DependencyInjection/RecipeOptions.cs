@@ -5,15 +5,15 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
-/// <summary>Options of recipes of which a client may have several: each has a name, and is judged when the host starts.</summary>
+/// <summary>Registers and resolves the named options of recipes. The options are validated when the host starts.</summary>
 internal static class RecipeOptions
 {
-    /// <summary>Adds settings to those that are there, and the rule once.</summary>
+    /// <summary>Adds a configuration delegate for the named options, and registers their validation once.</summary>
     /// <typeparam name="TOptions">The options.</typeparam>
     /// <param name="services">The services.</param>
-    /// <param name="name">Their name.</param>
-    /// <param name="configure">The settings.</param>
-    /// <param name="violation">Says what makes no sense; null if everything does.</param>
+    /// <param name="name">The name of the options.</param>
+    /// <param name="configure">The delegate that configures the options.</param>
+    /// <param name="violation">Returns the error message, or null if the options are valid.</param>
     public static void AddRecipeOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
         this IServiceCollection services, string name, Action<TOptions>? configure, Func<TOptions, string?> violation)
         where TOptions : class
@@ -29,12 +29,12 @@ internal static class RecipeOptions
         services.AddSingleton<IValidateOptions<TOptions>>(s => new BareDurationRule<TOptions>(name, s.GetService<IConfiguration>()));
     }
 
-    /// <summary>The options as they are now.</summary>
+    /// <summary>Returns the current value of the named options.</summary>
     /// <typeparam name="TOptions">The options.</typeparam>
     /// <param name="services">The container.</param>
-    /// <param name="name">Their name.</param>
+    /// <param name="name">The name of the options.</param>
     /// <returns>The options.</returns>
-    /// <exception cref="OptionsValidationException">They make no sense, and no host has started that would have said so.</exception>
+    /// <exception cref="OptionsValidationException">The options are invalid, and no host has validated them at startup.</exception>
     public static TOptions OptionsNamed<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
         this IServiceProvider services, string name)
         where TOptions : class => services.GetRequiredService<IOptionsMonitor<TOptions>>().Get(name);
