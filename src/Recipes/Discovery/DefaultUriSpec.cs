@@ -1,8 +1,8 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The template that is stored for an instance that has none, because Curator and Spring Cloud build an instance's URI only from its
-/// template. The text <c>://</c> is stored as two parts, which no parsed template has, so a reader can tell that the application set none.
+/// Stores a default URI template for an instance that has none, because Curator and Spring Cloud cannot build a URI without one. The
+/// default stores <c>://</c> as two parts, which the parser never does, so a reader can distinguish it from an application's template.
 /// </summary>
 internal static class DefaultUriSpec
 {
@@ -20,10 +20,11 @@ internal static class DefaultUriSpec
         if (instance.FindEndpoint(isSecure ? Uri.UriSchemeHttps : Uri.UriSchemeHttp) is not { } uri)
             return null;
 
-        // A reader can override {scheme}. That must neither send plain text to the TLS port nor turn a request for TLS into plain text.
+        // For a TLS instance, fix the scheme to https, because a reader can override {scheme} and would then send plain text to the TLS
+        // port. Otherwise keep the variable, so that a request for TLS is not downgraded.
         UriPart scheme = isSecure ? Literal(Uri.UriSchemeHttps) : Variable("scheme");
 
-        // Curator puts no brackets around an IPv6 address.
+        // Store an IPv6 address as a literal with brackets, because Curator does not add them when it expands {address}.
         UriPart host = uri.HostNameType == UriHostNameType.IPv6 ? Literal(uri.Host) : Variable("address");
         return new([scheme, Literal(":"), Literal("//"), host, Literal(":"), Variable(isSecure ? "ssl-port" : "port")]);
     }

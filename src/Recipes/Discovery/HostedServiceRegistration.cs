@@ -225,7 +225,8 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         catch (Exception e) when (!_stop.IsCancellationRequested)
         {
-            // The report includes exceptions that checks throw, so a check could not be created. That failure may be transient too.
+            // A check that throws is included in the report, so this exception means that a check could not be created. Treat it as
+            // transient.
             _context.Logger.ReadinessUnknown(_service, e);
             return new($"The readiness checks could not be run: {e.Message}", e);
         }
@@ -262,7 +263,8 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         else if (_retractedAt is { } since)
         {
-            // A rollout makes an instance unready and stops it a moment later, when callers may still list it.
+            // A deployment often makes an instance unready just before it stops the instance. Callers may still list it, so wait for the
+            // rest of the drain delay.
             await Task.Delay(LockTimeout.Left(_options.DrainDelay, _context.Time.GetElapsedTime(since)), _context.Time);
         }
 

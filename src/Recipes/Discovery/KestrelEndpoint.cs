@@ -19,7 +19,8 @@ internal sealed record KestrelEndpoint(string Name, Uri Url, bool IsHttp2Only)
             if (ServiceEndpoint.TryParse(section["Url"]) is not { } configured)
                 continue;
 
-            // Port 0 identifies nothing. Kestrel lists the configured endpoints last, in the order of their sections.
+            // An endpoint with port 0 cannot be matched by its port, so match it by position. Kestrel lists the configured endpoints last,
+            // in the order of their sections.
             Uri? url = configured.Port == 0
                 ? listening.ElementAtOrDefault(listening.Length - sections.Length + index)
                 : Array.Find(listening, candidate => candidate == configured) ?? Array.Find(listening, candidate => candidate?.Port == configured.Port);

@@ -128,7 +128,7 @@ internal static class ServiceInstanceJson
         writer.WriteEndObject();
     }
 
-    // Curator has no such field and ignores it.
+    // The endpoints field is an extension of Curator's format. Curator ignores it.
     private static void WriteEndpoints(Utf8JsonWriter writer, IReadOnlyDictionary<string, Uri> endpoints)
     {
         if (endpoints.Count == 0)
@@ -140,7 +140,7 @@ internal static class ServiceInstanceJson
         writer.WriteEndObject();
     }
 
-    // Another writer may use the field's name for something else, which must not hide the instance.
+    // Skip invalid entries instead of rejecting the instance, because another writer may use this field name for something else.
     private static Dictionary<string, Uri> ReadEndpoints(JsonElement named)
     {
         Dictionary<string, Uri> endpoints = new(StringComparer.Ordinal);

@@ -10,7 +10,7 @@ internal static class ServiceRegistrationRules
     public const string NoPort = "No port is configured, and the application has no ASP.NET Core server to ask. Set Port or SslPort, "
         + "for example Port = 8080. If the port is known only after startup, set Urls instead.";
 
-    // Neither delay is useful at this length, and it is what a bare number in the configuration turns into.
+    // Delays of a day or more are rejected as mistakes. A bare number in the configuration, such as 5, is parsed as that many days.
     private static readonly TimeSpan OneDay = TimeSpan.FromDays(1);
 
     /// <summary>Validates the options. Returns the error message, or null if they are valid.</summary>

@@ -22,7 +22,8 @@ internal static class HandlerPipeline
                 if (!TryLimitConnecting(sockets))
                     handlers.Services.RecipesLog().ConnectTimeoutMissing(handlers.Name);
 
-                // Otherwise a gRPC channel looks up the service's name in DNS and connects before any handler sees the request.
+                // Turn off gRPC load balancing. Otherwise, a channel looks up the service's name in DNS and connects before any handler
+                // sees the request.
                 sockets.Properties["__GrpcLoadBalancingDisabled"] = true;
             }
         }
@@ -56,7 +57,7 @@ internal static class HandlerPipeline
         }
         catch (InvalidOperationException)
         {
-            // The handler is shared and has already sent a request. No property reveals that.
+            // A shared handler cannot be changed after it has sent a request, and this exception is the only way to detect that.
             return false;
         }
     }

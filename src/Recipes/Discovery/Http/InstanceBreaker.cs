@@ -101,7 +101,7 @@ internal sealed class InstanceBreaker
             is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,
         HttpRequestException or TimeoutException or TimeoutRejectedException => true,
 
-        // A canceled trial request counts as a failure, because only a response may close an open breaker.
+        // A canceled trial request counts as a failure, because only a response may close an open circuit breaker.
         OperationCanceledException => !context.CancellationToken.IsCancellationRequested || _isOpen
             || _time.GetElapsedTime(context.Properties.GetValue(SentAt, 0)) >= Unanswered,
         _ => false,

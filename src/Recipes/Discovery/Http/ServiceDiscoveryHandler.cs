@@ -42,7 +42,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             }
             catch (Exception e) when (request.Method == method && IsAt(request, instance) && WasNeverSent(e, cancellationToken))
             {
-                // The filter excludes redirects: a changed address or method means that the instance has responded.
+                // The request was never sent. The catch filter excludes redirected requests, which an instance has already answered.
                 call.ReportFailure();
                 if (attempt == MostAttempts)
                     throw;
@@ -62,7 +62,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             ? throw new NotSupportedException("Service discovery does not support synchronous requests. Use SendAsync.")
             : base.Send(request, cancellationToken);
 
-    // Ignores the query, because inner handlers may add to it.
+    // Whether the request still targets the instance. The query is ignored, because inner handlers may add to it.
     private static bool IsAt(HttpRequestMessage request, Uri instance) =>
         (RedirectObserver.TargetOf(request) ?? request.RequestUri)?.GetLeftPart(UriPartial.Path) == instance.GetLeftPart(UriPartial.Path);
 

@@ -126,6 +126,8 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         }
     }
 
-    /// <summary>An outage is a result, not a fault, because every request may have stopped waiting for the lookup.</summary>
+    /// <summary>
+    /// The result of a lookup. An outage is returned instead of thrown, because no request may still be waiting to observe the exception.
+    /// </summary>
     private sealed record NameLookup(string Name, long At, ConnectionUnavailableException? Outage = null);
 }

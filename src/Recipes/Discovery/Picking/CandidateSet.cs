@@ -52,7 +52,7 @@ internal sealed class CandidateSet(Func<ServiceInstance, bool>? accepts)
             Volatile.Write(ref _allUpAt, Math.Max(_allUpAt, until));
     }
 
-    // Only lists that are sorted by ID have a known difference, so a binary search finds the position.
+    // This method is called only for lists that are sorted by ID, so a binary search finds the position.
     private void Replace(ServiceInstance? removed, ServiceInstance? added)
     {
         Candidate? previous = null;

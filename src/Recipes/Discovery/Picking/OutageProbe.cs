@@ -35,7 +35,7 @@ internal sealed class OutageProbe(Func<CancellationToken, Task> read, TimeProvid
             }
             catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
             {
-                // The watch itself reports a rejected request and the disposal of the client.
+                // Ignore other errors. The watch itself reports a rejected request and the disposal of the client.
             }
 
             await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(Patience.Unthrowing);
