@@ -45,7 +45,8 @@ internal sealed class Group : IGroup
     public IObservable<T> Observe<T>(Func<SnapshotBuilder<T>> create)
         where T : class => SnapshotBuilder<T>.Observe(() => _context.Client.ObserveTree(Path, CacheViews.OptionsOf(CacheScope.Children)), create);
 
-    // The group a/b is an empty persistent child of the group a. Its child count cannot tell, because a watch does not refresh it.
+    // A nested group such as a/b appears as an empty persistent child of group a, and is not a member. The child count cannot identify a
+    // nested group, because the watch does not refresh that count.
     public static bool IsMember(Znode znode) => znode.Stat.EphemeralOwner != 0 || !znode.Data.IsEmpty;
 
     private static GroupMember ToMember(Znode znode) => new(znode.Path.Name, znode.Data, znode.Stat.Czxid);

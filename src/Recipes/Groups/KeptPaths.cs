@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Records which handle of a client maintains each path, so that two handles do not overwrite each other's data forever. The server cannot
-/// distinguish them, because all ephemeral znodes of a client belong to one session. The czxid cannot either: a resumed session can own
+/// distinguish the handles, because they share one session. The czxid cannot distinguish them either, because a resumed session can own
 /// znodes that no current handle created.
 /// </summary>
 internal static class KeptPaths

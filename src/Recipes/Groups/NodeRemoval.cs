@@ -42,7 +42,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
         {
             try
             {
-                // After the sync, any server shows the result of a create that was interrupted.
+                // Sync first, so that the read shows the result of an interrupted create on whichever server answers.
                 await context.Client.SyncAsync(path, CancellationToken.None);
                 if (ephemeral)
                     return await context.Client.ExistsAsync(path, CancellationToken.None) is { } stat && claim.IsOwned(stat);

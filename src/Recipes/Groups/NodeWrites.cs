@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The writes of a persistent node. After one lost reply, the znode is checked immediately. A second one in a row suggests that the write
-/// itself breaks the shared connection, so the caller gets the error and retries later.
+/// Performs the writes of a persistent node. After one lost reply, the znode is checked immediately. Two lost replies in a row suggest that
+/// the write itself breaks the shared connection, so the caller then gets the error and retries later.
 /// </summary>
 internal sealed class NodeWrites(RecipeContext context, ZnodePath path, PersistentNodeOptions options, NodeClaim claim)
 {
@@ -23,8 +23,8 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     public void Settled() => _lacksReply = false;
 
     /// <summary>
-    /// Whether the znode needs no write. A shared znode keeps the data that was written last, or its handles would overwrite each other
-    /// forever. The first write is always made, and restarts the TTL.
+    /// Whether the znode needs no write. A shared TTL znode keeps the data that was written last, because its handles would otherwise
+    /// overwrite each other forever. Each handle's first write is always sent, which restarts the TTL.
     /// </summary>
     public bool Suffices(Znode znode, byte[] data) =>
         options.TimeToLive is null ? znode.Data.Span.SequenceEqual(data) : ReferenceEquals(_written, data);

@@ -88,7 +88,8 @@ internal sealed class PersistentNode : IPersistentNode
         await CallerContext.Leave();
         await _context.Cleanups.WaitAsync(Task.WhenAny(removal, _end.Refused));
 
-        // A non-ephemeral znode must be deleted in the next session, before the caller closes the client. Do not wait out a full disk.
+        // A non-ephemeral znode outlives its session, so wait for the next session to delete it before the caller closes the client. Do not
+        // wait if the servers reject writes, as they do when a disk is full.
         if (!_options.Ephemeral && !_end.Refused.IsCompleted)
             await _context.Cleanups.WaitAsync(removal.WaitAsync(_context.Client.Session.Timeout, _context.Time), CancellationToken.None);
     }
