@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>Contenders of one family under one parent wait for each other.</summary>
+/// <summary>Groups the kinds of contenders that wait for each other when they have the same parent.</summary>
 internal enum ContenderFamily
 {
     Latch,
@@ -52,7 +52,8 @@ internal readonly record struct ContenderShape(ContenderFamily Family, LockMode 
             if (!ContenderName.TryGetSequence(name, baseName, out int sequence))
                 continue;
 
-            // The base must be a word of its own, so that block-0000000001 and thread-0000000001 are not reported as locks.
+            // The base name must be a separate word, so that block-0000000001 and thread-0000000001 are not mistaken for lock- and read-
+            // znodes.
             ReadOnlySpan<char> prefix = name.AsSpan(0, name.LastIndexOf(baseName, StringComparison.Ordinal));
             bool isKazoo = IsKazooPrefix(prefix);
             bool isNamed = prefix.IsEmpty || (family != ContenderFamily.BareReaderWriter && (isKazoo || !char.IsLetter(prefix[^1])));

@@ -65,7 +65,10 @@ internal sealed class QueueRecognition
     private static ContenderView View(Entry entry, LockMode mode, bool holds) =>
         new(entry.Znode.Path, Encoding.UTF8.GetString(entry.Znode.Data.Span), entry.Znode.Stat, mode, holds);
 
-    /// <summary>A downgrading writer and the reader that it becomes share a sequence number, and both are holders.</summary>
+    /// <summary>
+    /// Describes a queue of contenders. A writer that downgrades shares its sequence number with its new read lock, and both count as
+    /// holders.
+    /// </summary>
     private static LockDescription Queue(ZnodePath path, RecipeKind kind, ContenderNaming naming, List<Entry> entries)
     {
         List<Entry> ordered = InOrder(entries);
@@ -78,8 +81,8 @@ internal sealed class QueueRecognition
     }
 
     /// <summary>
-    /// The semaphore's limit is not stored. In Curator's layout, the first waiter holds the entry lock and has already created its lease. A
-    /// lease is therefore still waiting if that lock's holder created it after taking the lock.
+    /// Describes a semaphore, whose limit is not stored on the server. In Curator's layout, the first waiter holds the entry lock and has
+    /// already created its lease. A lease therefore counts as waiting if the entry lock's holder created it after taking that lock.
     /// </summary>
     private static LockDescription Semaphore(ZnodePath path, ContenderNaming naming, List<Entry> leases, List<Entry> door)
     {

@@ -17,11 +17,11 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
     {
         Stack<ZnodePath> pending = new([root]);
 
-        // The waiters of a kazoo semaphore are outside its subtree.
+        // Also scan the sibling where the waiters of a kazoo semaphore queue, because it is outside the semaphore's subtree.
         if (!root.IsRoot)
             pending.Push(QueueRecognition.KazooDoorOf(root));
 
-        // A follower that lags would report holders that the caller knows to be gone. A read-only server cannot sync.
+        // Sync first, because a lagging follower could report holders that have already released. A read-only server rejects the sync.
         try
         {
             await client.SyncAsync(root, cancellationToken);
@@ -70,7 +70,9 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         }
     }
 
-    /// <summary>Leaving out a contender that cannot be read would make the next waiter look like the holder.</summary>
+    /// <summary>
+    /// Returns a placeholder for a contender that cannot be read. Omitting it would make the next waiter look like the holder.
+    /// </summary>
     private async Task<Znode?> StandInAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         if (!QueueRecognition.IsRelevant(path, stat: default))

@@ -48,7 +48,10 @@ internal static class ServiceRecognition
     private static bool IsUnderItsName(ZnodePath parent, ServiceInstance instance) =>
         parent.Value.EndsWith("/" + instance.Name, StringComparison.Ordinal);
 
-    /// <summary>Callers find a service by its path. A name with slashes spans several segments of that path.</summary>
+    /// <summary>
+    /// Returns the name under which callers find the service: the stored name if it matches the path, and otherwise the parent's name. A
+    /// name with slashes spans several path segments.
+    /// </summary>
     private static string NameOf(ZnodePath parent, ServiceInstance instance) =>
         parent.IsRoot || IsUnderItsName(parent, instance) ? instance.Name : parent.Name;
 }
