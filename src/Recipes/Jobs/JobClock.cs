@@ -34,7 +34,10 @@ internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
         return replacement?.GetUtcNow() ?? server;
     }
 
-    /// <summary>The wall clock can be set back, and the monotonic clock stops while the machine sleeps.</summary>
+    /// <summary>
+    /// Returns the larger of the sample's ages on two clocks, because the wall clock can be set back and the monotonic clock stops while
+    /// the machine sleeps.
+    /// </summary>
     private TimeSpan AgeOf(Sample sample) =>
         new(Math.Max((local.GetUtcNow() - sample.Local).Ticks, local.GetElapsedTime(sample.Timestamp).Ticks));
 

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLifetime lifetime) : IHostedLifecycleService, IDisposable
 {
-    // After a stop signal, other services can take a long time before the host calls StoppingAsync here.
+    // Stop on ApplicationStopping, because other services can take a long time to stop before the host calls this class's StoppingAsync.
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
     private (JobRunner Runner, Task Loop)[] _running = [];
 

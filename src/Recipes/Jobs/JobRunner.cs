@@ -10,7 +10,9 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class JobRunner
 {
-    /// <summary>Instances wait a random part of this before they try the lock. Otherwise, the fastest one would run every job.</summary>
+    /// <summary>
+    /// The longest random delay before an instance tries the lock. Without the delay, the fastest instance would run every job.
+    /// </summary>
     private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
@@ -48,7 +50,8 @@ internal sealed class JobRunner
     /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
     public Task Start(CancellationToken stopping)
     {
-        // A test can advance its clock before the record exists. The occurrences in between must not be lost.
+        // Remember when the job started, because a test can advance its clock before the record exists. Occurrences in that interval must
+        // still run.
         _testStart = _clock.Now;
         return Task.Run(() => RunAsync(stopping), CancellationToken.None);
     }
@@ -221,7 +224,9 @@ internal sealed class JobRunner
             _context.Logger.JobAhead(Name, last, _store.StatePath.Value);
     }
 
-    /// <summary>A lasting failure is logged once. The client itself reports outages.</summary>
+    /// <summary>
+    /// Logs an error. A transient error is logged as an interrupted wait, and any other is logged only once while it persists.
+    /// </summary>
     private void Report(Exception error)
     {
         if (Patience.Passes(error))
@@ -240,7 +245,8 @@ internal sealed class JobRunner
         }
         catch (ZnodeExistsException)
         {
-            // The view was out of date. If the znode belongs to an earlier session, its deletion starts another attempt.
+            // This instance is already registered, so the view was out of date. If the znode belongs to an earlier session, its deletion
+            // triggers another registration.
         }
     }
 

@@ -49,10 +49,13 @@ internal sealed record JobSchedule
         ? time.ToUniversalTime().AddTicks(_period.Ticks - ((time - DateTimeOffset.UnixEpoch).Ticks % _period.Ticks))
         : _cron.GetNextOccurrence(time, Zone)?.ToUniversalTime();
 
-    /// <summary>Returns the latest occurrence from <paramref name="first"/>, which is one, up to <paramref name="now"/>.</summary>
+    /// <summary>
+    /// Returns the latest occurrence between <paramref name="first"/> and <paramref name="now"/>. <paramref name="first"/> must itself be
+    /// an occurrence.
+    /// </summary>
     /// <remarks>
-    /// This bisects with forward searches. Cronos' backward search moves a time that daylight saving skips to another instant than its
-    /// forward search does, which would give one occurrence two times.
+    /// This method bisects with forward searches only. When daylight saving skips a time, Cronos' forward and backward searches move it to
+    /// different instants, so using both would give one occurrence two times.
     /// </remarks>
     public DateTimeOffset Latest(DateTimeOffset first, DateTimeOffset now)
     {

@@ -13,7 +13,7 @@ internal sealed record JobView(Znode? State, bool IsLocked, IReadOnlyList<string
 /// <summary>Watches the znodes of a job, and wakes its runner when they change or an occurrence is due.</summary>
 internal sealed class JobWatch(RecipeContext context, JobStore store, JobClock clock)
 {
-    // Timers do not notice that the machine slept or that its clock was set.
+    // Wake up at least this often, because timers do not notice that the machine slept or that its clock was set.
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan TimerAccuracy = TimeSpan.FromMilliseconds(50);
 

@@ -92,7 +92,8 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
         {
             Znode znode = await _context.Client.TryGetAsync(store.StatePath, cancellationToken) ?? throw new ZnodeNotFoundException(store.StatePath);
 
-            // An unchanged record is written too, because the read may come from a server that lags.
+            // Write the record even if it is unchanged. The read may come from a lagging server, and the write's version check detects
+            // that.
             JobRecord record = change(JobRecord.Parse(znode));
             if (await _context.Client.TrySetAsync(store.StatePath, record.ToBytes(), znode.Stat.Version, cancellationToken) is not null)
                 return Describe(store, record, instances);
@@ -101,7 +102,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
 
     private static ScheduledJobStatus Describe(JobStore store, JobRecord record, ZnodeStat? instances)
     {
-        // Without an instance, nothing has recorded that the last attempt is over.
+        // If no instance is running, an attempt that is still recorded as running was lost. No instance is left to record that.
         int count = instances?.NumChildren ?? 0;
         if (count == 0 && record.Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..])
             record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Lost });
