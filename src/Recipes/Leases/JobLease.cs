@@ -33,7 +33,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
                 ZnodeStat? own = await context.Client.ExistsAsync(hold.HolderPath!.Value, cancellationToken);
                 ZnodeStat? last = await context.Client.ExistsAsync(path, cancellationToken);
 
-                // The lock ended with its session. That does not mean that another process runs the job.
+                // The lock was lost with its session. Another process is not necessarily running the job, so try again.
                 if (own is not { } now || last is not { } run)
                     continue;
 
