@@ -108,7 +108,10 @@ internal sealed class Partitioner : IPartitioner
         }
     }
 
-    /// <returns>Null if the client is disposed. The work may throw the same exception for reasons of its own.</returns>
+    /// <returns>
+    /// The lock handle, or null if the client is disposed. Disposal is detected here because the application's work can also throw
+    /// <c>ObjectDisposedException</c>.
+    /// </returns>
     private static async Task<LockHandle?> TryAcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
