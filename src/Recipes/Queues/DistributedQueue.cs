@@ -6,8 +6,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// An item is a persistent znode, <c>&lt;path&gt;/queue-&lt;place&gt;&lt;10 digits&gt;</c>, that contains an envelope. Its lock is the
-/// ephemeral znode <c>&lt;lock path&gt;/&lt;the same name&gt;</c>. Simple queues use <c>qn-</c> and no envelope.
+/// Each item is a persistent znode, <c>&lt;path&gt;/queue-&lt;place&gt;&lt;10 digits&gt;</c>, whose data is in Curator's envelope format.
+/// Its lock is an ephemeral znode with the same name under the lock path. Simple queues use the prefix <c>qn-</c> and no envelope.
 /// </summary>
 internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, QueueOptions options) : IDistributedQueue
 {

@@ -135,7 +135,7 @@ internal sealed class ItemLock : IAsyncDisposable
     /// </summary>
     private static async Task RemoveAsync(RecipeContext context, ZnodePath path, byte[] mark, TimeSpan delay = default)
     {
-        // DetachAsync waits for this, because the client could not delete the znode afterward.
+        // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
         using IDisposable sessionKept = context.Client.HoldSession();
         await Task.Delay(delay, context.Time);
         while (true)
