@@ -175,7 +175,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         {
             bool afterGap = _followed == 0 || view.Freshness == Freshness.Resynced;
 
-            // Until a view after the resync is readable, the old value must not be used to reject a compare-and-set.
+            // If the first view after a resync is unreadable, the old value may be stale. It must not be used to reject a compare-and-set.
             _followed = read is null && afterGap ? 0 : view.Current?.Stat.Czxid ?? 0;
             if (read is null || (read.IsWritten && !afterGap && read.Revision < _current.Revision))
                 _current = _current with { Freshness = view.Freshness };
@@ -184,7 +184,9 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         }
     }
 
-    /// <summary>Marks the value as stale after the watch fails. It does not reject a compare-and-set until the watch resumes.</summary>
+    /// <summary>
+    /// Marks the value as stale after the watch fails. Until the watch resumes, the value is not used to reject a compare-and-set.
+    /// </summary>
     private void Suspend(Exception error)
     {
         _context.Logger.ValueNotFollowed(Path, error);

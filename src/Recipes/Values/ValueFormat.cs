@@ -16,7 +16,8 @@ internal abstract class ValueFormat<T>
     /// <summary>Deserializes the data of a znode.</summary>
     /// <param name="znode">The znode.</param>
     /// <param name="seed">
-    /// The value of an empty znode, in formats where no value is empty. Other clients create the znode first and write it later.
+    /// The value to return for an empty znode, in formats that never write empty data. Other clients create the znode first and write its
+    /// value later.
     /// </param>
     /// <exception cref="UnreadableValueException">The data is not in this format.</exception>
     public abstract T Read(Znode znode, T seed);
