@@ -5,8 +5,8 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The file that keeps a <see cref="CommitRecord"/> beside the snapshots. It is one sector, overwritten in place and rarely synced: an
-/// outdated record is safe, and an unreadable one counts as none.
+/// The file that stores a <see cref="CommitRecord"/> beside the snapshots. It is one sector, overwritten in place and rarely fsynced. That
+/// is safe because an outdated record does no harm, and an unreadable one is treated as missing.
 /// </summary>
 internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
 {
@@ -84,8 +84,8 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     }
 
     /// <summary>
-    /// Durably forgets what was committed, because the history was salvaged up to a zxid. Its gaps stay, so that other members can still
-    /// tell it from a history with the same epoch numbers.
+    /// Durably resets the committed zxid after the history was salvaged up to <paramref name="last"/>. The record keeps its gaps up to that
+    /// epoch, so that other members can still distinguish this history from another with the same epoch numbers.
     /// </summary>
     public void Shorten(Zxid last)
     {

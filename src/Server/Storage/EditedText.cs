@@ -14,7 +14,8 @@ internal static class EditedText
     /// <returns>The text, with <c>\n</c> as its only line break.</returns>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
-        // UTF-16 without a mark takes two characters to recognize. Otherwise a number with a zeroed digit would pass as a shorter one.
+        // Without a byte order mark, require two UTF-16 characters. Otherwise, a number whose second digit was damaged to a zero byte would
+        // be read as a valid, shorter number.
         Encoding encoding = bytes switch
         {
             [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,

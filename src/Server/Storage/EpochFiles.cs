@@ -61,7 +61,7 @@ internal sealed class EpochFiles
             if (announced < last.Epoch)
                 throw Older(directory, current, last);
 
-            // Use the log's epoch: the announced epoch may be a later one of which nothing was written yet.
+            // Use the log's epoch instead of the announced one, which may be a later epoch that has no entries yet.
             current = last.Epoch;
         }
 
@@ -69,7 +69,7 @@ internal sealed class EpochFiles
         if (accepted < current)
             throw Promised(directory, accepted, current);
 
-        // An existing announcement may not have been synced, so it is not reused.
+        // The new instance ignores an existing announcement file, because that file may not have been fsynced.
         EpochFiles files = new(disk, directory, savedAccepted ?? Missing, savedCurrent ?? Missing);
         files.Save(accepted, current);
         return files;

@@ -137,7 +137,8 @@ internal sealed class HistoryReader : IDisposable
         }
         while (_cursor.Zxid <= after);
 
-        // The files may have been purged or damaged since they were located. Only the trusted zxid rules out a gap between epochs.
+        // Check for gaps, because the files may have been purged or damaged since they were located. Zxids cannot reveal a gap between
+        // epochs, so accept a change of epoch only from the trusted zxid onward.
         if (_cursor.Zxid != after.Next && (_cursor.Zxid.Epoch <= after.Epoch || after < _trusted))
             throw new HistoryGoneException($"The log files have a gap: {_cursor.Zxid} follows {after}.");
     }

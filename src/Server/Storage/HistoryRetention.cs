@@ -10,12 +10,16 @@ namespace Coordination.Server.Storage;
 internal sealed record HistoryPolicy(TimeSpan Duration, long? ReserveBytes, Func<long> Now, Action<TimeSpan> Shortened);
 
 /// <summary>
-/// Keeps the files for a point-in-time restore out of a purge: a snapshot from before the retention period, and every log after it. A busy
-/// server writes a snapshot every few seconds, so only a few of the snapshots in between stay. Purges call it one at a time.
+/// Protects the files that a point-in-time restore needs from a purge: a snapshot from before the retention period, and every later log. A
+/// busy server writes a snapshot every few seconds, so only a few of the later snapshots are kept. Only one purge calls this class at a
+/// time.
 /// </summary>
 internal sealed class HistoryRetention(IDisk disk, StorageOptions options, HistoryPolicy policy)
 {
-    /// <summary>One snapshot is kept in each of this many parts of the period. The history is at most one part too long.</summary>
+    /// <summary>
+    /// The retention period is divided into this many intervals, and one snapshot is kept for each. The history exceeds the period by at
+    /// most one interval.
+    /// </summary>
     private const int Parts = 8;
 
     private readonly DiskReserve _reserve = new(disk, options, policy.ReserveBytes);
@@ -29,7 +33,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         if (doomed.Count == 0)
             return;
 
-        // Oldest first. The last one stays in any case.
+        // List the snapshots at which the history can start, oldest first. The last of them is kept anyway, because of SnapRetainCount.
         long now = policy.Now();
         List<Start> starts = [.. whole.Skip(options.SnapRetainCount - 1).Reverse().Select(file => StartOf(file, logs, now))];
         long period = (long)policy.Duration.TotalMilliseconds;
@@ -44,7 +48,10 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         doomed.RemoveAll(kept.Contains);
     }
 
-    /// <summary>Dates a snapshot by the next log's first transaction, which is no earlier, so the history is never too short.</summary>
+    /// <summary>
+    /// Estimates a snapshot's time from the first transaction of the next log. The estimate is never too early, so the retained history is
+    /// never too short.
+    /// </summary>
     private Start StartOf(SnapshotFile file, List<(Zxid First, string Path)> logs, long now)
     {
         int log = logs.FindLastIndex(log => log.First <= file.Last);
@@ -53,8 +60,8 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
     }
 
     /// <summary>
-    /// Drops the oldest history until the next snapshots and logs fit well above the reserve. Closer to the reserve, the server would
-    /// delete all history at once.
+    /// Drops the oldest history until the next snapshots and logs fit well above the disk reserve. If free space got close to the reserve,
+    /// the server would delete all history at once.
     /// </summary>
     private int FitOnDisk(List<Start> starts, int first, SnapshotFile newest, List<(Zxid First, string Path)> logs)
     {
@@ -62,7 +69,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
             disk.List(options.LogFiles).ToDictionary(static entry => entry.Name, static entry => entry.Length, StringComparer.Ordinal);
         long LengthOf(int log) => lengths.GetValueOrDefault(Path.GetFileName(logs[log].Path));
 
-        // The newest log has only just begun, and is padded.
+        // Estimate the growth from the previous log, because the newest log has just been started and its length is mostly padding.
         _reserve.Check();
         long growth = newest.Length + (logs.Count > 1 ? LengthOf(logs.Count - 2) : 0);
         for (long missing = (2 * (_reserve.Mark + growth)) - _reserve.Free; missing > 0 && first < starts.Count - 1; first++)

@@ -35,8 +35,8 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     public void MoveAll(int slot) => Keep(slot, Move);
 
     /// <summary>
-    /// Puts all snapshots and logs into a folder, durably, and leaves the given data in place. Only that data is duplicated. The logs go
-    /// newest first, so that a crash leaves no gap between them.
+    /// Durably moves all snapshots and logs into a quarantine folder, and leaves a copy of the data in <paramref name="kept"/> in place.
+    /// The logs are moved newest first, so that a crash leaves no gap between the remaining ones.
     /// </summary>
     /// <param name="slot">The folder.</param>
     /// <param name="kept">The number of bytes to leave in place, by path.</param>
@@ -72,7 +72,9 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         });
     }
 
-    /// <summary>Puts a shortened log in the place of its original, or drops it if a crash has left the original in place.</summary>
+    /// <summary>
+    /// Gives each shortened log the name of its original. If a crash has left the original in place, the shortened copy is deleted instead.
+    /// </summary>
     public void FinishShortening()
     {
         foreach (DiskEntry file in disk.List(options.LogFiles).Where(static file => file.Name.StartsWith(Shortened, StringComparison.Ordinal)))
@@ -152,7 +154,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         }
         catch (DiskException e) when (e is not DiskSyncException)
         {
-            // version-2 can be a mount point or a link to another file system.
+            // Copy the file if it cannot be renamed. The version-2 directory can be a mount point or a link to another file system.
             Copy(from, to);
             disk.SyncDirectory(Path.GetDirectoryName(to)!);
             disk.Delete(from);

@@ -3,13 +3,13 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Carries out an operator's decision to accept data loss on a member that has refused a leader. Its whole history is the loss, so it is
-/// set aside instead of salvaged: the member has no vote until a leader's snapshot has moved the files to the quarantine folder. Until
-/// then its commit record stays as it is, so deleting the <see cref="ResyncFile"/> takes the decision back.
+/// Carries out an operator's decision to accept data loss on a member that has refused a leader. The member discards its whole history
+/// instead of salvaging a prefix. It cannot vote until it has installed a leader's snapshot, which moves the old files to the quarantine
+/// folder. The commit record is unchanged until then, so deleting the <see cref="ResyncFile"/> reverses the decision.
 /// </summary>
 internal static class RejectedHistory
 {
-    /// <summary>The reason in the <see cref="ResyncFile"/>, which makes the decision outlast restarts.</summary>
+    /// <summary>The reason that is written to the <see cref="ResyncFile"/>, so that the decision survives restarts.</summary>
     public const string Reason = "an operator has given up its history in favor of the leader's";
 
     /// <summary>Sets the files aside if the operator has created the permission file after a refusal, and then deletes that file.</summary>
@@ -22,7 +22,7 @@ internal static class RejectedHistory
 
         using DataDirectory locked = DataDirectory.Open(disk, options, []);
 
-        // An interrupted installation has already replaced the refused history.
+        // First finish any interrupted snapshot installation, because its snapshot already replaces the refused history.
         new SnapshotInstallation(disk, options, new SnapshotStore(disk, options.SnapshotFiles, options.MaxEntryLength)).Finish([]);
         if (new CommitRecordFile(disk, options).TryRead()?.Traits.HasFlag(HistoryTraits.RefusedLeader) != true)
             return null;

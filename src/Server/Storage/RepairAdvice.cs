@@ -3,11 +3,14 @@ namespace Coordination.Server.Storage;
 /// <summary>Sentences that every message about damaged data files shares.</summary>
 internal static class RepairAdvice
 {
-    /// <summary>A member with an older or shorter history would vote without writes that it acknowledged.</summary>
+    /// <summary>
+    /// Warns against restoring or editing a member's files. With an older or shorter history, the member would vote without writes that it
+    /// has acknowledged.
+    /// </summary>
     public const string ForMember =
         "On an ensemble member, do not restore or edit files, because the ensemble could lose acknowledged writes. While the other members "
         + "are serving, replace this member's data as described in docs/ensembles.md.";
 
-    /// <summary>Follows advice that is safe only for a standalone server.</summary>
+    /// <summary>The text to append to advice that is safe only for a standalone server.</summary>
     public const string StandaloneOnly = "This advice is for a standalone server. " + ForMember;
 }

@@ -34,9 +34,9 @@ internal static class Retention
     }
 
     /// <summary>
-    /// Decides which logs stay for lagging members although no snapshot needs them: as far back as sending entries is cheaper than a
-    /// snapshot. This needs no knowledge of which members are down or how far they got, and any future leader has the same logs. Entries
-    /// that cost more to send than a snapshot always will, because the log grows faster than that fraction of the tree.
+    /// Decides which logs to keep for lagging members although no snapshot needs them. Logs are kept as far back as sending their entries
+    /// is cheaper than sending a snapshot. The rule does not depend on which members are down, so any future leader keeps the same logs.
+    /// Older entries never become cheap enough again, because the log grows faster than the size limit derived from the snapshot.
     /// </summary>
     /// <param name="logs">All logs, oldest first, with their data lengths.</param>
     /// <param name="firstKept">The index of the first log that stays regardless.</param>
@@ -49,7 +49,8 @@ internal static class Retention
         for (int i = firstKept; i < logs.Count; i++)
             behind += logs[i].Length;
 
-        // Keep one more file: the member's last entry may be at its end, and is needed to match the member's history.
+        // The loop keeps one file beyond the cheap range. A lagging member's last entry may be at the end of that file, and is needed to
+        // match the member's history.
         int kept = firstKept;
         while (kept > 0 && behind <= cheap && logs[kept - 1].Length <= room)
         {

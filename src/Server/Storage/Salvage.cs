@@ -34,7 +34,8 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
             copy = $", and its earlier files are in '{quarantine.PathOf(slot)}'";
         }
 
-        // With its old epoch, the shortened history would win elections against longer ones.
+        // Lower the current epoch to that of the last kept transaction. With its old epoch, the member would win elections against members
+        // with longer histories.
         SmallFile.Replace(
             disk,
             Path.Combine(options.SnapshotFiles, DataFileName.Unfinished(EpochFiles.CurrentName)),

@@ -31,7 +31,7 @@ internal static class SmallFile
     /// <exception cref="DiskException">The old content remains. After a <see cref="DiskSyncException"/>, it may be either.</exception>
     public static void Replace(IDisk disk, string unfinished, string path, string text, string? model = null)
     {
-        // A file that a crash left behind would keep its mode, which can be too open or read-only.
+        // Delete a temporary file left by a crash. If it were reused, it would keep its mode, which may be too permissive or read-only.
         if (disk.Exists(unfinished))
             disk.Delete(unfinished);
         using (IDiskFile file = disk.Open(unfinished, DiskOpenMode.Create))

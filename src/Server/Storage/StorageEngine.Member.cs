@@ -168,7 +168,7 @@ internal sealed partial class StorageEngine
 
     private int KeepForOthers(List<string> doomed, List<(Zxid First, string Path)> logs, int firstKept, bool forLagging)
     {
-        // If the last log stays, it counts as empty: it is still being written, and was started with the snapshot that just finished.
+        // If the last log is kept, count it as empty. It was started with the snapshot that just finished, and is still being written.
         List<(Zxid First, long Length)> sizes =
             logs.ConvertAll(log => (log.First, firstKept < logs.Count && log == logs[^1] ? 0 : DataLength(log.Path)));
         int kept = _pins.Keep(sizes, firstKept);
@@ -178,7 +178,7 @@ internal sealed partial class StorageEngine
             kept = Math.Min(kept, Retention.KeepForLagging(sizes, firstKept, cheap, _options.MaxLaggingLogBytes));
         }
 
-        // The list ends with the logs, oldest first.
+        // The purge list ends with the logs, oldest first, so the logs to keep are its last entries.
         doomed.RemoveRange(doomed.Count - (firstKept - kept), firstKept - kept);
         return kept;
     }

@@ -8,7 +8,10 @@ namespace Coordination.Server.Storage;
 /// </content>
 internal sealed partial class StorageEngine
 {
-    /// <summary>The newest snapshot file at the last verification, and the newest intact one. Files after that one are damaged.</summary>
+    /// <summary>
+    /// The result of the last verification: the newest snapshot file, and the newest intact one. Any snapshot newer than the intact one is
+    /// damaged.
+    /// </summary>
     private (SnapshotFile Newest, SnapshotFile Whole)? _proven;
 
     /// <summary>Deletes everything except the newest intact snapshot and the logs that recovery from it needs.</summary>

@@ -20,11 +20,12 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
     private readonly LogPins _pins;
     private long _trusted;
 
-    /// <summary>Only the log that is being written can contain transactions after this one.</summary>
+    /// <summary>The zxid at which the closed logs end. Only the log that is being written can contain later transactions.</summary>
     private long _ended;
 
     /// <summary>
-    /// The log after the newest snapshot at startup or after a truncation. It counts toward the limits until the next roll.
+    /// The size of the log after the newest snapshot, as found at startup or after a truncation. It counts toward the snapshot limits until
+    /// the next roll.
     /// </summary>
     private (long Records, long Bytes) _found;
 

@@ -111,7 +111,8 @@ internal sealed class StorageRecovery
         long bytes = 0;
         Zxid start = choice.File?.Last ?? Zxid.Zero;
 
-        // Apache can name a snapshot after the start of an epoch, which is not a transaction.
+        // Exclude zxids with a counter of 0. Apache can name a snapshot for the start of an epoch, and the log has no transaction with that
+        // zxid.
         HashSet<Zxid> unseen = [.. choice.Damaged.Select(static one => one.File.Last).Where(last => last > start && last.Counter > 0)];
         LogScan scan = log.Read(start, (zxid, entry) =>
         {
@@ -234,8 +235,8 @@ internal sealed class StorageRecovery
     }
 
     /// <summary>
-    /// A server stops after a failed fsync, so only the end of the newest log can be affected, and that log is always rewritten. Older logs
-    /// may be read-only, for example after being copied here. They need only an fsync, for which read access is enough.
+    /// Makes one log durable. A server stops after a failed fsync, so only the end of the newest log can be affected, and that end is
+    /// always rewritten. Older logs need only an fsync, which also works if they are read-only, for example after being copied here.
     /// </summary>
     private void Settle(IDisk disk, string path, long lastRecord, bool isNewest)
     {

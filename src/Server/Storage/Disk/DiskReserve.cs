@@ -23,7 +23,10 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     /// <summary>The minimum number of bytes that a snapshot must free to be worth writing.</summary>
     private const long LeastGain = 1 << 20;
 
-    /// <summary>A snapshot must also free the reserve divided by this value, or a busy server would write one at every check.</summary>
+    /// <summary>
+    /// A snapshot must also free at least the reserve divided by this value. Otherwise, a busy server would write a snapshot at every
+    /// check.
+    /// </summary>
     private const int GainPart = 16;
 
     // The snapshot directory is first and the log directory is last.
@@ -56,8 +59,8 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public long Room => Math.Max(0, Free - Mark);
 
     /// <summary>
-    /// How much of the reserve client writes may use while the ensemble members that have free space are down. It does not exceed the
-    /// margin that must be free before writes resume.
+    /// How many bytes of the reserve may be used for client writes while the ensemble members that have free space are down. The value does
+    /// not exceed the margin that must be free before writes resume.
     /// </summary>
     public int ShareForWrites => Mark == 0 ? LargestShare : (int)Math.Min(Mark / MarginPart, LargestShare);
 

@@ -39,7 +39,8 @@ internal static class FilePermissions
             UnixFileMode mode = File.GetUnixFileMode(model);
             int descriptor = (int)file.DangerousGetHandle();
 
-            // Only the superuser can give a file away. Another group gets only the access that everyone has.
+            // Only the superuser can change a file's owner, so fall back to changing only its group. If that fails too, the file's group
+            // gets no more access than other users have.
             bool hasGroup = Posix.OwnerOf(model) is { } owner
                 && (Posix.ChangeOwner(descriptor, owner.User, owner.Group) == 0 || Posix.ChangeOwner(descriptor, Unchanged, owner.Group) == 0);
             File.SetUnixFileMode(file, hasGroup ? mode : (mode & ~Group) | (UnixFileMode)((int)(mode & Everyone) << 3));
@@ -50,8 +51,8 @@ internal static class FilePermissions
         }
     }
 
-    /// <summary>Describes who else can access a file. Read access for a group of this process does not count.</summary>
-    /// <returns>Null if nobody can.</returns>
+    /// <summary>Describes which other users can access a file. Read access for one of this process's groups does not count.</summary>
+    /// <returns>Null if only the owner has access.</returns>
     public static string? FindExposure(string path)
     {
         if (OperatingSystem.IsWindows())

@@ -61,7 +61,7 @@ internal sealed class GradualRelease : IDisposable
         }
         catch (StorageException e) when (e is not DiskSyncException)
         {
-            // Without an open handle, the deletion frees the whole file at once.
+            // The file could not be opened, so deleting it frees all of its space at once.
         }
     }
 }

@@ -41,6 +41,7 @@ internal sealed class PathAnchor : IDisposable
             _ = Posix.Close(descriptor);
     }
 
-    // An overlay file system can renumber a file when it copies the file to its upper layer.
+    // Also compare with the descriptor's current identity, because an overlay file system can change a file's inode number when it copies
+    // the file to its upper layer.
     private bool IsSame(FileIdentity? found) => found is not null && (found == _identity || found == Posix.IdentityOf(_descriptor));
 }

@@ -20,7 +20,7 @@ internal sealed class PhysicalDisk(IFileSystemCalls? portable) : IDisk
         if (portable is null)
             return LinuxFile.Open(path, mode);
 
-        // A server that is refused the lock reads the owner's process ID from the locked file.
+        // Open the lock file without locking it, because a server that cannot get the lock reads the owner's process ID from it.
         return mode == DiskOpenMode.Read && Path.GetFileName(path) == DataDirectoryLock.FileName
             ? new PortableFile(path, Managed("open", path, () => portable.OpenLockFile(path)), portable, isReadOnly: true)
             : PortableFile.Open(path, mode, portable);
@@ -54,7 +54,7 @@ internal sealed class PhysicalDisk(IFileSystemCalls? portable) : IDisk
         return entries;
     });
 
-    /// <summary>A file can be renamed or deleted while its directory is being listed.</summary>
+    /// <summary>Reads a file's length, or returns false if the file was renamed or deleted while its directory was being listed.</summary>
     private static bool TryGetLength(FileInfo file, out long length)
     {
         length = 0;
@@ -118,7 +118,10 @@ internal sealed class PhysicalDisk(IFileSystemCalls? portable) : IDisk
         }
     }
 
-    /// <summary>On Windows, a virus scanner or an indexer opens new files briefly, and an open file may block a rename or delete.</summary>
+    /// <summary>
+    /// Runs a rename or delete, and retries transient failures. On Windows, a virus scanner or an indexer briefly opens new files, which
+    /// blocks those operations.
+    /// </summary>
     private static void Retried(string call, string path, IFileSystemCalls system, Action action)
     {
         for (int attempt = 1; ; attempt++)

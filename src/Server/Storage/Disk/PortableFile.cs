@@ -69,7 +69,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, IFileSyst
 
     public void CopyPermissionsFrom(string model) => FilePermissions.Copy(model, handle);
 
-    // There is no portable call for this. It is only a hint: the next sync writes the data.
+    // .NET has no portable call for this operation. Skipping it is safe, because the next fsync writes the data.
     public void WriteOut(long offset, long length)
     {
     }
@@ -91,8 +91,8 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, IFileSyst
     public void Dispose() => handle.Dispose();
 
     /// <summary>
-    /// Returns null for a file that cannot be written, such as a snapshot restored from a backup with its read-only attribute. Windows
-    /// offers no way to flush such a file, and refusing to start on it would not make it more durable.
+    /// Reopens the file with write access, which Windows requires for a flush. Returns null for a read-only file, such as a snapshot
+    /// restored from a backup. Such a file cannot be flushed, and refusing to start would not make it more durable.
     /// </summary>
     private PortableFile? TryReopenForWriting()
     {

@@ -46,7 +46,7 @@ internal sealed class UnixCalls : IFileSystemCalls
         SafeFileHandle handle;
         try
         {
-            // Every other sharing mode takes a shared flock.
+            // FileShare.None takes an exclusive flock. Every other sharing mode takes a shared one.
             handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException error) when (DiskErrors.IsLocked(error.HResult, DiskErrors.Local))
@@ -54,7 +54,7 @@ internal sealed class UnixCalls : IFileSystemCalls
             return null;
         }
 
-        // .NET ignores other flock errors, and skips the call if System.IO.DisableFileLocking is set.
+        // Call flock explicitly too, because .NET ignores other flock errors and skips the call if System.IO.DisableFileLocking is set.
         while (Posix.Lock(Descriptor(handle), Posix.LockExclusive | Posix.LockNonBlocking) != 0)
         {
             if (Posix.WasInterrupted)
@@ -79,7 +79,8 @@ internal sealed class UnixCalls : IFileSystemCalls
     {
         while (Posix.Control(descriptor, MacFullFsync) == -1)
         {
-            // File systems reject the command with various errors. A failed write must not fall back: the fsync could succeed.
+            // File systems without F_FULLFSYNC report various errors, and the caller then falls back to fsync. An I/O error or a full disk
+            // must throw instead, because that fsync could report success for lost data.
             int error = Marshal.GetLastPInvokeError();
             if (error == InputOutputError || DiskErrors.IsFull(error, ErrorNumbering.Bsd))
                 throw Posix.SyncFailure("fcntl(F_FULLFSYNC)", path);

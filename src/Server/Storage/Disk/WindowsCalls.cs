@@ -33,7 +33,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
         }
         catch (Exception error) when (IsTransient(error))
         {
-            // A user can create the data directory in a parent, such as C:\, that the user cannot open for writing.
+            // Skip the flush. A user can create the data directory in a parent, such as C:\, that the user cannot open for writing.
             return;
         }
 

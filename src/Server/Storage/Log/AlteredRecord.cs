@@ -11,8 +11,9 @@ internal static class AlteredRecord
 {
     private const int Modulus = 65521;
 
-    // Above this length, only one changed bit counts. In a long entry some position nearly always fits both sums, and a lost sector of
-    // random bytes barely changes the first (mod 65521). One in ten would pass for a changed byte, but few in a thousand for a bit.
+    // In an entry longer than this, only a single changed bit counts as an alteration. In a long entry, some position nearly always fits
+    // both Adler-32 sums, and losing a sector of random bytes barely changes the first sum (mod 65521). One lost sector in ten would look
+    // like a changed byte, but only a few in a thousand look like a changed bit.
     private const int LongEntry = 4096;
 
     /// <summary>Whether the record at <paramref name="start"/> is intact except for one byte of its checksum, length or entry.</summary>

@@ -10,7 +10,10 @@ internal sealed class LogIndex
 {
     private const int Spacing = 1 << 20;
 
-    /// <summary>Enough for a whole log file at the default <c>snapSizeLimitInKb</c>. The oldest positions are forgotten.</summary>
+    /// <summary>
+    /// The most positions to keep, which is enough for a whole log file at the default <c>snapSizeLimitInKb</c>. The oldest are dropped
+    /// first.
+    /// </summary>
     private const int MaxPositions = 8192;
 
     private readonly Lock _gate = new();

@@ -52,7 +52,7 @@ internal sealed class LogPins(long budget)
         }
     }
 
-    /// <summary>Decides which purgeable logs stay for the pins, and breaks the pins that exceed the budget.</summary>
+    /// <summary>Decides which purgeable logs must be kept for the pins, and breaks the pins that exceed the budget.</summary>
     /// <param name="logs">All logs, oldest first, with their lengths.</param>
     /// <param name="firstKept">The index of the first log that stays regardless of pins.</param>
     /// <returns>The index of the first log to keep.</returns>

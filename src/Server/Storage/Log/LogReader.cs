@@ -55,7 +55,9 @@ internal sealed class LogScan
         Records++;
     }
 
-    /// <summary>Whether the history so far contains a transaction. An epoch has no gaps, so its last zxid is enough to decide.</summary>
+    /// <summary>
+    /// Whether the history scanned so far contains a transaction. An epoch has no gaps, so comparing with that epoch's last zxid is enough.
+    /// </summary>
     public bool Has(Zxid zxid)
     {
         if (zxid > Last || zxid.Epoch == Last.Epoch)
@@ -149,8 +151,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// If <c>named</c> is set, the file must begin with that transaction. Logs are selected by name, so a misnamed log could be skipped and
-    /// the next log read in its place.
+    /// Scans one file. If <c>named</c> is set, the file must begin with that transaction. Logs are selected by name, so a misnamed log
+    /// could otherwise be skipped and the next log read in its place.
     /// </summary>
     private void ReadFile(LogSegmentReader reader, string path, Zxid after, LogScan scan, LogEntryHandler? handler, Zxid? named = null)
     {

@@ -147,8 +147,9 @@ internal static class LogTail
     }
 
     /// <summary>
-    /// Returns the offset at which to search for later records. It skips the values in the bad record, because client data can look like a
-    /// record. The values' lengths must fit the record's separately stored length, so one damaged field cannot hide later records.
+    /// Returns the offset at which to search for later records. The search skips the paths and data in the bad record, because client data
+    /// can look like a record. They are skipped only if their lengths fit the record's own length, so one damaged field cannot hide later
+    /// records.
     /// </summary>
     private static long BehindValues(LogSegmentReader reader, Zxid last)
     {

@@ -52,8 +52,8 @@ internal sealed class LogTruncation
     }
 
     /// <summary>
-    /// Whether a snapshot may contain a transaction after the target. Its name shows this, or its trailer if the tree changed while the
-    /// snapshot was being written.
+    /// Whether a snapshot may contain a transaction after the target. The name is not enough if the tree changed while the snapshot was
+    /// being written, so the trailer is checked too.
     /// </summary>
     private bool IsBeyond(SnapshotFile file, Zxid last) =>
         file.Last > last || (_snapshots.LooksWhole(file) && SnapshotTrailerReader.ReachOf(_disk, file) > last);
@@ -77,7 +77,8 @@ internal sealed class LogTruncation
         }
         catch (CorruptLogException)
         {
-            // Startup tolerates damage before the newest snapshot. The leader can still replace these files with a snapshot.
+            // A server can run with damage before its newest snapshot, so damage is not fatal here. The truncation fails, and the leader
+            // can send a snapshot instead.
             return null;
         }
     }

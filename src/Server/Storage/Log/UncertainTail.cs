@@ -13,7 +13,10 @@ internal static class UncertainTail
 
     /// <summary>Rewrites in place the bytes that may be missing from the disk. They are durable after the next fsync of the file.</summary>
     /// <param name="file">The log. Any torn write must already be truncated.</param>
-    /// <param name="lastRecord">The offset of the last record. A record above the limit for unsynced bytes was synced in one piece.</param>
+    /// <param name="lastRecord">
+    /// The offset of the last record. That record is always rewritten whole, because a single record can exceed the limit for unsynced
+    /// bytes.
+    /// </param>
     /// <returns>The number of bytes written.</returns>
     public static long WriteAgain(IDiskFile file, long lastRecord)
     {

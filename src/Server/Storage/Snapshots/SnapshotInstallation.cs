@@ -38,8 +38,9 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         if (unusable is not null)
             _resync.Write(unusable, slot);
 
-        // If the snapshot is ahead of all local files, recovery picks it regardless of what else remains. Otherwise recovery would replay
-        // the old log on it or prefer an old snapshot, so it stays hidden until they are deleted. After a crash, startup finishes that.
+        // If the snapshot is ahead of all local files, recovery picks it regardless of what else remains. Otherwise, recovery would replay
+        // the old log on it or prefer an old snapshot, so the snapshot gets a hidden name until the old files are deleted. After a crash,
+        // the next startup finishes the installation.
         bool isAhead = unusable is null && last >= logged && snapshots.Files().TrueForAll(file => file.Last <= last);
         using (SnapshotFileWriter writer = isAhead ? snapshots.Begin(last) : snapshots.BeginHidden(last, DataFileName.Installing(last)))
             snapshot.WriteTo(writer);
@@ -81,7 +82,8 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         }
         catch (StorageException error) when (error is CorruptLogException or DiskException)
         {
-            // Recovery has read all that it needs. The files can stay, because no reader of older history accepts the damage or a gap.
+            // Recovery does not need these older files, so the error is not fatal. They can stay, because every reader of older history
+            // rejects damage and gaps.
             notes.Add(StorageRecovery.UnneededDamage(error));
             return;
         }
@@ -107,7 +109,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
 
     private void Expose(Zxid last)
     {
-        // The record of a rejected history would make the member refuse the leader again.
+        // Reset the commit record of a rejected history, because it would make the member refuse the leader again.
         if (_resync.Reason == RejectedHistory.Reason)
             new CommitRecordFile(disk, options).Replace(CommitRecord.None with { Traits = HistoryTraits.Copy });
         if (_resync.Slot is { } slot)

@@ -88,7 +88,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     /// <summary>Whether a snapshot is intact. Reads the whole file to verify its checksum.</summary>
     public bool IsWhole(SnapshotFile file) => Check(file) is null;
 
-    /// <summary>Counts a snapshot with valid checksums as damaged, until a new snapshot replaces the file.</summary>
+    /// <summary>Marks a snapshot as damaged although its checksums are valid, until a new snapshot replaces the file.</summary>
     public void Reject(SnapshotFile file, CorruptSnapshotException error) => _rejected[file.Path] = error;
 
     /// <summary>Opens a snapshot at the beginning of its body.</summary>

@@ -61,7 +61,7 @@ internal static class SnapshotTrailerReader
         }
         catch (InvalidDataException)
         {
-            // The snapshot is damaged, which its verification reports.
+            // Ignore the error. The snapshot is damaged, and verifying its checksum reports that.
             return 0;
         }
     }
