@@ -33,7 +33,7 @@ internal sealed class AclTable
     /// <summary>The memory that the lists in the table need.</summary>
     public long MemoryBytes { get; private set; }
 
-    /// <summary>What acquiring a list would add to <see cref="MemoryBytes"/>.</summary>
+    /// <summary>Returns how much <see cref="MemoryBytes"/> would grow if a znode used this ACL.</summary>
     public long GrowthBy(Acl[] list) => IsOpen(list) || _ids.ContainsKey(new AclKey(list)) ? 0 : MemoryOf(list);
 
     /// <summary>Returns the ACL with this id, or one that denies all access if the id is unknown.</summary>

@@ -27,8 +27,9 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     private const int SmallestBlock = 4 << 10;
     private const int LargestBlock = 64 << 10;
 
-    // A full-size block opened for an entry of at least this size is pinned, because moving many megabytes of live data pauses the process
-    // for 10-30 ms. Small entries fill blocks too slowly to cause that, and pinned memory is reclaimed later.
+    // A full-size block is pinned if the entry that opens it has at least this size, because the garbage collector pauses the process for
+    // 10-30 ms when it moves many megabytes. Smaller entries fill blocks too slowly to cause such pauses, and pinning would only delay the
+    // reclaiming of their memory.
     private const int UnmovedEntry = 512;
 
     private static readonly long DefaultDenseFrom = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
@@ -39,7 +40,8 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     private int _free;
     private int _open;
 
-    // Must not change during an operation: the space that BlockFor reserves for compaction depends on it.
+    // Whether dense mode is on. It must not change during an operation, because the space that BlockFor reserves for compaction depends on
+    // it.
     private bool _isDense;
 
     /// <summary>The total size of all blocks.</summary>

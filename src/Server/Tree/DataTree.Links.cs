@@ -16,7 +16,10 @@ internal sealed partial class DataTree
             yield return new Znode(_store, slot);
     }
 
-    /// <summary>How many znodes <see cref="CountDescendants"/> has visited in total: the cost of reads that have a short response.</summary>
+    /// <summary>
+    /// The total number of znodes that <see cref="CountDescendants"/> has visited. It measures the cost of those reads, which their short
+    /// responses do not show.
+    /// </summary>
     public long Visited { get; private set; }
 
     /// <summary>Number of descendants of a znode.</summary>

@@ -10,8 +10,8 @@ namespace Coordination.Server.Tree;
 internal sealed partial class DataTree
 {
     /// <summary>
-    /// Bytes of a znode's record, details and index entry. The details are always counted, so that changing a znode for the first time
-    /// does not grow the tree.
+    /// The size in bytes of a znode's record, details and index entry. The details are counted even before they are allocated, so that the
+    /// first change to a znode does not increase the tree's reported size.
     /// </summary>
     private const int RecordBytes = 142;
 

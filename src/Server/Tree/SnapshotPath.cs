@@ -7,7 +7,10 @@ internal sealed class SnapshotPath(ZnodeStore store)
     private int _parent;
     private int _parentSize;
 
-    /// <summary>The path, valid until the next call. Not for znodes created since the first call: slots can be reused.</summary>
+    /// <summary>
+    /// Returns a znode's path, which is valid until the next call. The znode must have existed at the first call, because the cached
+    /// parent's slot may have been reused since.
+    /// </summary>
     public ReadOnlySpan<byte> Of(int slot)
     {
         if (slot == store.Root)

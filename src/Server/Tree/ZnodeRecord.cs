@@ -27,7 +27,10 @@ internal struct ZnodeRecord : IHashedEntry
     /// <summary>The znode's contribution to the tree digest, stored so that it can be subtracted after a change.</summary>
     public uint Digest;
 
-    /// <summary>The last snapshot that no longer needs this znode, because it wrote the znode or started before its creation.</summary>
+    /// <summary>
+    /// The number of the latest snapshot that can skip this znode, because that snapshot has already written it or started before it was
+    /// created.
+    /// </summary>
     public int SnapshotNumber;
 
     /// <inheritdoc/>
