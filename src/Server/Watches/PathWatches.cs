@@ -13,7 +13,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     private int _recursiveCount;
     private int _reached;
 
-    /// <summary>The extra cost of long paths, in watches.</summary>
+    /// <summary>The number of additional watches that long paths count as toward the limits.</summary>
     public long Surplus { get; private set; }
 
     /// <summary>The number of path and connection pairs.</summary>
@@ -96,7 +96,8 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
 
     /// <summary>
     /// Fires the watches on a path and, in the data table, the recursive watches on its ancestors. Each connection receives at most one
-    /// event per step. A one-shot watch is consumed even if its event is dropped because the connection may not read the znode.
+    /// event for each value of <paramref name="step"/>. A one-shot watch is consumed even if its event is dropped because the connection
+    /// may not read the znode.
     /// </summary>
     public void Trigger(string path, WatchEventType type, Acl[] acl, long zxid, long step)
     {

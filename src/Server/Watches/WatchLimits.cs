@@ -8,7 +8,10 @@ internal readonly record struct WatchLimits(int PerWatcher, int Total)
     /// <summary>No limits.</summary>
     public static WatchLimits None => new(int.MaxValue, int.MaxValue);
 
-    /// <summary>The path length that counts as one extra watch. A count alone would not limit memory: a path can be a megabyte.</summary>
+    /// <summary>
+    /// Each time a path's length reaches a multiple of this value, its watch counts as one more. A plain count would not limit memory,
+    /// because a path can be a megabyte long.
+    /// </summary>
     private const int BytesPerWatch = 256;
 
     /// <summary>Returns how many watches a watch on this path counts as.</summary>

@@ -5,13 +5,16 @@ namespace Coordination.Server.Watches;
 /// <summary>A connection that can hold watches. Its watches are removed when it closes.</summary>
 internal abstract class Watcher
 {
-    /// <summary>The last step that notified this watcher. It receives one event per step, however many watches match.</summary>
+    /// <summary>
+    /// The sequence number of the last event sent to this watcher. It ensures that the watcher receives an event only once, however many of
+    /// its watches match.
+    /// </summary>
     internal long LastStep { get; set; }
 
     /// <summary>The cost of the watcher's watches: one per path and table, plus the extra cost of long paths.</summary>
     internal long WatchCost => (long)DataWatches.Count + DataWatches.Surplus + ChildWatches.Count + ChildWatches.Surplus;
 
-    /// <summary>Whether it has asked for <see cref="SiblingEvents"/>.</summary>
+    /// <summary>Whether the connection has opted in to <see cref="SiblingEvents"/>.</summary>
     internal bool WantsSiblings { get; set; }
 
     /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
@@ -42,7 +45,7 @@ internal struct WatcherHoldings
     /// <summary>The newest entry; 0 for none.</summary>
     internal int First;
 
-    /// <summary>The extra cost of long paths, in watches.</summary>
+    /// <summary>The number of additional watches that long paths count as toward the limits.</summary>
     internal long Surplus;
 }
 
