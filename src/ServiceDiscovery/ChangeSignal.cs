@@ -5,8 +5,9 @@ namespace Coordination.ServiceDiscovery;
 
 /// <summary>A change token that reports the change only after its callbacks have run.</summary>
 /// <remarks>
-/// The framework polls a <see cref="CompositeChangeToken"/> while it holds the lock that its callback needs. The composite takes its own
-/// lock both to run that callback and when polling finds a changed token. The two threads can deadlock if polling sees the change first.
+/// The framework polls a <see cref="CompositeChangeToken"/> while it holds a lock that its own callback needs. The composite has a second
+/// lock, which it takes to run that callback and also when a poll finds a changed token. If a poll saw the change before the callbacks had
+/// run, two threads could take these locks in opposite order and deadlock.
 /// </remarks>
 internal sealed class ChangeSignal : IChangeToken
 {

@@ -46,13 +46,14 @@ public static class CoordinationServiceDiscoveryExtensions
         builder.AddServiceDirectory();
         services.AddPassThroughServiceEndpointProvider();
 
-        // Every host registers a configuration. In a container without one, this provider could not be created.
+        // The configuration provider needs an IConfiguration. Every host registers one, but a plain container may not.
         if (services.Any(static service => service.ServiceType == typeof(IConfiguration)))
             services.AddConfigurationServiceEndpointProvider();
         services.AddKeyedSingleton(name, (provider, _) => NewCatalog(provider, clientKey, name));
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ServiceCatalog>(name));
 
-        // Providers and option callbacks run in the order of registration. The first position makes the result independent of that order.
+        // Providers and option callbacks run in registration order. Insert at the start, so that the order of the application's calls does
+        // not matter.
         services.Insert(0, ServiceDescriptor.Singleton<IServiceEndpointProviderFactory>(provider => new EndpointProviderFactory(
             provider.GetRequiredKeyedService<ServiceCatalog>(name),
             provider.GetRequiredService<IOptionsMonitor<CoordinationDiscoveryOptions>>().Get(name),

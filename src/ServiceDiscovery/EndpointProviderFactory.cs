@@ -31,8 +31,8 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, Coordinati
     }
 
     /// <summary>
-    /// Neither throws for a missing service nor waits for an instance. YARP resolves all its clusters in one pass, so either would keep it
-    /// from following the other services.
+    /// Resolves one address. It never throws for a missing service and never waits for an instance, because YARP resolves all its clusters
+    /// in one pass and would stop updating the other services.
     /// </summary>
     private sealed class Provider(
         ServiceCatalog catalog, ServiceEndpointQuery query, IReadOnlyList<string> schemes, CoordinationDiscoveryOptions options)
@@ -71,7 +71,8 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, Coordinati
             }
         }
 
-        // The framework disposes a provider after a few idle seconds, while YARP still waits for its change tokens. The catalog owns them.
+        // The catalog owns the change tokens, so there is nothing to dispose. The framework disposes a provider after a few idle seconds,
+        // while YARP still waits for those tokens.
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
         public override string ToString() => "Coordination";

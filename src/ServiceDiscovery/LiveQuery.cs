@@ -8,7 +8,9 @@ namespace Coordination.ServiceDiscovery;
 /// <summary>The settings and dependencies of all watches.</summary>
 internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, TimeProvider Time, ILogger Logger)
 {
-    /// <summary>Gets the clock of retries. It is not the host's clock, because a frozen one would keep a refused watch from recovering.</summary>
+    /// <summary>
+    /// Gets the clock for retries. The host's clock is not used, because a test's frozen clock would keep a rejected watch from recovering.
+    /// </summary>
     public TimeProvider RetryTime { get; init; } = TimeProvider.System;
 }
 

@@ -110,7 +110,7 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         Array.ForEach(obsolete, static watch => watch.Dispose());
     }
 
-    // A watch calls this under its own lock, so it must not take the catalog's.
+    // A watch calls this method while it holds its own lock, so taking the catalog's lock here could deadlock.
     private void CountChange()
     {
         if (Interlocked.Increment(ref _instanceChanges) % ChangesPerRelease == 0)
@@ -119,7 +119,8 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
 
     private void Signal() => Interlocked.Exchange(ref _changed, new()).Raise();
 
-    // A watch that still has instances is either about to lose them or bridging an outage. The next change of the names removes it.
+    // Keep the watch of an unlisted service while it has instances, because it may be holding the last list through an outage. Once it is
+    // empty, the next change of the names removes it.
     private bool IsObsolete(ServiceWatch watch) =>
         _names.TryGetValue(watch.Service, out string? listed) ? listed != watch.Service : watch.Read().Instances.Count == 0;
 }
