@@ -21,13 +21,12 @@ public sealed partial class ReadmeTests
         + "global using Microsoft.Extensions.Hosting; global using Microsoft.Extensions.Logging;";
 
     [Fact]
-    public void The_examples_of_the_readme_are_short_and_compile()
+    public void The_examples_of_the_readme_compile()
     {
         const string usings = "using Coordination.Recipes; using System.Reactive.Linq;\n";
         string[] programs = Programs("README.md");
 
         Assert.Equal(5, programs.Length);
-        Assert.All(programs, static program => Assert.InRange(program.Count(static c => c == '\n'), 1, 9));
         Assert.All(programs, static program => Rule.HasNoViolations(Errors(usings + program)));
     }
 

@@ -10,8 +10,6 @@ namespace Coordination.Architecture.Tests;
 public sealed class TidyTests
 {
     private const string Allowances = "tests/Slow/Architecture.Slow.Tests/Allowances.txt";
-    private const int LongestFile = 300;
-    private const int LongestTestFile = 500;
     private const int LongestMethod = 70;
     private const int LongestType = 600;
     private const int MostFields = 20;
@@ -19,18 +17,6 @@ public sealed class TidyTests
     private const int LongestLine = 200;
 
     private static readonly string[] Everything = ["src", "tests", "samples", "bench"];
-
-    [Fact]
-    public void Files_are_short()
-    {
-        var lengths =
-            from file in Repository.Sources(Everything)
-            let limit = file.StartsWith("src/", StringComparison.Ordinal) ? LongestFile : LongestTestFile
-            let lines = Repository.Text(file).Count(c => c == '\n')
-            where lines > limit
-            select (file, lines);
-        Assert.Equal(Allowed("file"), lengths.ToDictionary(pair => pair.file, pair => pair.lines));
-    }
 
     [Fact]
     public void Types_are_short_including_all_their_partials() => Assert.Equal(

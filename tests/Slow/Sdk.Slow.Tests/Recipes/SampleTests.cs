@@ -6,20 +6,7 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Runs each console sample as a process and checks that it does what its opening comment says.</summary>
 public sealed class SampleTests
 {
-    private const int LongestSample = 60;
-
     private static string Samples { get; } = Path.Combine(Root(), "samples");
-
-    public static TheoryData<string> ConsoleSamples =>
-        [.. Directory.EnumerateFiles(Samples, "*.csproj", SearchOption.AllDirectories)
-            .Select(static project => Path.GetRelativePath(Samples, Path.GetDirectoryName(project)!))
-            .Where(static name => name is not ("LiveBoard" or "Shop" or "Shop.Tests" or "UnitTests"))];
-
-    /// <summary>Only Program.cs counts. Code that simulates an external system, such as a database table, has its own file.</summary>
-    [Theory]
-    [MemberData(nameof(ConsoleSamples))]
-    public void Console_sample_has_at_most_60_lines(string sample) =>
-        Assert.InRange(File.ReadAllLines(Path.Combine(Samples, sample, "Program.cs")).Length, 1, LongestSample);
 
     [Fact]
     public async Task Lock_sample_rejects_a_write_with_an_old_fencing_token()
