@@ -42,6 +42,7 @@ public class PlantDefects : Task
                 texts[change.File] = text.Substring(0, at) + change.New + text.Substring(at + change.Old.Length);
         }
 
+        RemoveStaleCopies(texts.Keys.Append("Missing.cs"));
         foreach (var pair in texts)
             Write(pair.Key, pair.Value);
         Write("Missing.cs", "namespace Coordination.Server;\n\ninternal static class Missing\n{\n    public static readonly string[] Defects = ["
@@ -73,6 +74,18 @@ public class PlantDefects : Task
                 old.Append(line.Substring(1)).Append('\n');
             else if (line.StartsWith("+"))
                 replacement.Append(line.Substring(1)).Append('\n');
+        }
+    }
+
+    /// <summary>The project compiles the whole output folder, so the copy of a deleted file would define its members twice.</summary>
+    private void RemoveStaleCopies(IEnumerable<string> names)
+    {
+        Directory.CreateDirectory(Output);
+        var current = new HashSet<string>(names.Select(name => Path.GetFullPath(Path.Combine(Output, name))));
+        foreach (string path in Directory.GetFiles(Output, "*.cs", SearchOption.AllDirectories))
+        {
+            if (!current.Contains(Path.GetFullPath(path)))
+                File.Delete(path);
         }
     }
 
