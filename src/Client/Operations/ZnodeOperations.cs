@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Net;
 using Coordination.Protocol;
 
 namespace Coordination.Client;
@@ -8,10 +10,15 @@ namespace Coordination.Client;
 /// <param name="access">Chooses the ACLs of new znodes.</param>
 /// <param name="metrics">The client's metrics.</param>
 /// <param name="traces">Whether tracing is enabled.</param>
-internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLists access, ClientMetrics metrics, bool traces)
+internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLists access, ClientMetrics metrics, bool traces)
 {
     // The size of a request that no caller awaits is not checked, so longer paths get their parents one request at a time.
     private const int MaxPipelinedPath = 1024;
+
+    private static readonly ActivitySource Activities = new(CoordinationDiagnostics.ActivitySourceName);
+
+    /// <summary>Set once any server rejects multiRead. Others may support it, but that would save only a round trip.</summary>
+    private volatile bool _multiReadUnknown;
 
     /// <summary>The parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>.</summary>
     public TemporaryParents Parents { get; } = new();
@@ -279,5 +286,180 @@ internal sealed partial class ZnodeOperations(SessionLoop loop, PathMap paths, A
                 + "The first attempt may have been applied. Read the current state before you retry.",
                 path);
         }
+    }
+
+    /// <summary>Reads several znodes, atomically if the server supports multiRead. An absent znode yields null.</summary>
+    public async ValueTask<IReadOnlyList<Znode?>> GetManyAsync(ZnodePath[] asked, CancellationToken cancellationToken)
+    {
+        if (asked.Length == 0)
+            return [];
+
+        if (!_multiReadUnknown)
+        {
+            MultiRequest request = new([.. asked.Select(path => new MultiOperation(OpCode.GetData, paths.ToServer(path)))]);
+            Reply<MultiResponse> reply =
+                await SendAsync(Operation.GetMany, asked[0], Requests.MultiRead(request), cancellationToken, Answers.Unknown);
+            if (reply.Error == ErrorCode.Ok)
+                return [.. reply.Body.Results.Select((result, i) => Read(asked[i], result))];
+            if (reply.Error != ErrorCode.Unimplemented)
+                throw Refusal.Of(reply.Error, Operation.GetMany, asked[0]);
+            _multiReadUnknown = true;
+        }
+
+        return await Task.WhenAll(asked.Select(path => TryGetAsync(path, cancellationToken).AsTask()));
+    }
+
+    /// <summary>Counts descendants.</summary>
+    public async ValueTask<int> CountDescendantsAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        Reply<GetAllChildrenNumberResponse> reply =
+            await SendAsync(Operation.CountDescendants, path, Requests.CountDescendants(paths.ToServer(path), path), cancellationToken);
+        if (IsMissingChroot(reply.Error, path))
+            return 0;
+        return reply.Error == ErrorCode.Ok ? reply.Body.Total : throw Refusal.Of(reply.Error, Operation.CountDescendants, path);
+    }
+
+    /// <summary>Lists the session's ephemeral znodes.</summary>
+    public async ValueTask<IReadOnlyList<ZnodePath>> GetEphemeralsAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        string prefix = paths.ToServer(root);
+        Reply<GetEphemeralsResponse> reply =
+            await SendAsync(Operation.GetEphemerals, root, Requests.Ephemerals(prefix, root), cancellationToken);
+        if (reply.Error != ErrorCode.Ok)
+            throw Refusal.Of(reply.Error, Operation.GetEphemerals, root);
+
+        // The server matches by string prefix, so a request for /app also returns paths under /apple.
+        string below = prefix.Length == 1 ? prefix : prefix + "/";
+        return
+        [
+            .. (reply.Body.Paths ?? [])
+                .Where(path => path == prefix || path.StartsWith(below, StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
+                .Select(paths.FromServer),
+        ];
+    }
+
+    /// <summary>Lists the connection's identities.</summary>
+    public async ValueTask<IReadOnlyList<ClientInfo>> WhoAmIAsync(CancellationToken cancellationToken)
+    {
+        Reply<WhoAmIResponse> reply = await SendAsync(Operation.WhoAmI, ZnodePath.Root, Requests.WhoAmI(), cancellationToken);
+        return reply.Error == ErrorCode.Ok ? reply.Body.Identities ?? [] : throw Refusal.Of(reply.Error, Operation.WhoAmI, ZnodePath.Root);
+    }
+
+    private Znode? Read(ZnodePath path, in MultiResult result) => result switch
+    {
+        { Type: OpCode.GetData } => new(path, result.Data, result.Stat),
+        { Error: ErrorCode.NoNode } => paths.Missing(path),
+        _ => throw Refusal.Of(result.Error, "get", path),
+    };
+
+    // Spans and metrics for calls. They cost nothing without a listener.
+
+    /// <summary>Whether the calls are background work, whose spans can join a running trace but never start one.</summary>
+    private bool IsBackground { get; init; }
+
+    private bool StartsSpan => traces && (IsBackground ? CoordinationDiagnostics.HasRunningParent : CoordinationDiagnostics.CanStartSpan);
+
+    /// <summary>Whether metrics or spans have a listener.</summary>
+    private bool IsObserved => metrics.MeasuresDuration || (traces && Activities.HasListeners());
+
+    /// <summary>Returns the same operations for background work.</summary>
+    /// <returns>Operations that start no root spans.</returns>
+    public ZnodeOperations InBackground() => new(loop, paths, access, metrics, traces) { IsBackground = true };
+
+    /// <summary>Sends a request alone, or the group that contains it.</summary>
+    private void Send(PendingRequest request, PendingRequest[]? group)
+    {
+        if (group is null)
+            loop.Send(request);
+        else
+            loop.Send(group);
+    }
+
+    private ValueTask<Reply<T>> MeasureAsync<T>(
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest[]? group = null)
+    {
+        if (!IsObserved)
+        {
+            Send(request, group);
+            return new(answer);
+        }
+
+        return new(ObserveAsync(operation, path, request, answer, answers, group));
+    }
+
+    private async Task<Reply<T>> ObserveAsync<T>(
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest[]? group)
+    {
+        Activity? activity = StartsSpan ? Start(operation) : null;
+        activity?.SetTag("coordination.path", path.Value);
+        long start = Stopwatch.GetTimestamp();
+        string? error = null;
+        try
+        {
+            Send(request, group);
+            Reply<T> reply = await answer;
+            if (reply.Error == ErrorCode.Ok)
+                return reply;
+
+            // A resent write may have failed because its first attempt succeeded, so its error is not an expected result.
+            if (answers.Include(reply.Error) && !(request.NeedsQuorum && reply.TimesSent > 1))
+                activity?.SetTag("coordination.result", reply.Error.ToString());
+            else
+                error = reply.Error.ToString();
+            return reply;
+        }
+        catch (Exception e)
+        {
+            error = e.GetType().FullName;
+            activity?.SetStatus(ActivityStatusCode.Error, e.Message);
+            throw;
+        }
+        finally
+        {
+            metrics.Operation(operation, Stopwatch.GetElapsedTime(start), error);
+            if (activity is not null)
+                End(activity, error);
+        }
+    }
+
+    // Activity listeners run synchronously, and the runtime does not catch their exceptions. The call must still be made.
+    private static Activity? Start(string operation)
+    {
+        try
+        {
+            return Activities.StartActivity("coordination." + operation, ActivityKind.Client);
+        }
+        catch (Exception)
+        {
+            return null;
+        }
+    }
+
+    private void End(Activity activity, string? error)
+    {
+        Describe(activity, error);
+        try
+        {
+            activity.Dispose();
+        }
+        catch (Exception)
+        {
+            // A listener's exception must not replace the call's result.
+        }
+    }
+
+    // The server is recorded at the end of the span, because the client does not know earlier which one will respond.
+    private void Describe(Activity activity, string? error)
+    {
+        SessionInfo session = loop.Publisher.Session;
+        if (session.Server is IPEndPoint server)
+            activity.SetTag("server.address", session.Host ?? server.Address.ToString()).SetTag("server.port", server.Port);
+        if (error is null)
+            return;
+
+        activity.SetTag("error.type", error);
+        if (activity.Status != ActivityStatusCode.Error)
+            activity.SetStatus(ActivityStatusCode.Error);
     }
 }

@@ -7,12 +7,22 @@ namespace Coordination.Server.Operations;
 /// The tree as it will be once all proposals are committed. Requests are validated against it, so a write need not wait for the previous
 /// one. It follows the same rules as <see cref="DataTree"/>. A record is removed when its last proposal is applied.
 /// </summary>
-internal sealed partial class PendingChanges
+internal sealed class PendingChanges
 {
     private readonly DataTree _tree;
     private readonly Dictionary<string, PendingZnode> _records = new(StringComparer.Ordinal);
     private readonly Dictionary<string, PendingZnode>.AlternateLookup<ReadOnlySpan<char>> _byText;
     private readonly Queue<Touch> _touches = new();
+
+    private readonly Dictionary<long, LinkedList<PendingZnode>> _ephemerals = [];
+    private readonly List<Undo> _undo = [];
+    private ulong _undoDigest;
+    private bool _inMulti;
+
+    // Tracks the size of the paths that each session's closeSession transaction will list. Apache cannot read back a transaction that is
+    // longer than a frame, and would fail at every start. An ephemeral create that would exceed the limit is therefore rejected.
+    private readonly Dictionary<long, long> _ephemeralBytes = [];
+    private readonly List<(long Owner, long Size)> _undoBytes = [];
 
     /// <summary>Creates an empty set of pending changes.</summary>
     public PendingChanges(DataTree tree, QuotaTable quotas, WriteRules rules)
@@ -187,6 +197,140 @@ internal sealed partial class PendingChanges
         Digest += record.Digest;
     }
 
+    /// <summary>Starts recording changes so that they can be rolled back.</summary>
+    public void BeginMulti()
+    {
+        _inMulti = true;
+        _undoDigest = Digest;
+        Growth.BeginMulti();
+    }
+
+    /// <summary>Keeps the changes since <see cref="BeginMulti"/>.</summary>
+    public void KeepMulti()
+    {
+        _inMulti = false;
+        _undo.Clear();
+        _undoBytes.Clear();
+    }
+
+    /// <summary>Undoes the changes since <see cref="BeginMulti"/>, including sequence numbers.</summary>
+    public void RollBackMulti()
+    {
+        for (int i = _undo.Count - 1; i >= 0; i--)
+        {
+            Undo undo = _undo[i];
+            if (undo.Before is { } before)
+            {
+                undo.Record.CopyFrom(before);
+            }
+            else
+            {
+                // The list of ephemerals references the record until its proposal is applied, so mark it as absent.
+                undo.Record.Exists = false;
+                _records.Remove(undo.Record.Path);
+            }
+        }
+
+        Digest = _undoDigest;
+        Growth.RollBackMulti();
+        _inMulti = false;
+        foreach ((long owner, long size) in _undoBytes)
+            AddEphemeralBytes(owner, -size);
+        KeepMulti();
+    }
+
+    /// <summary>
+    /// Returns the ephemerals that a session will own: first the committed ones that no proposal deletes, then the proposed ones. Each
+    /// group is in creation order.
+    /// </summary>
+    public string[] EphemeralsOf(long session)
+    {
+        var paths = new List<string>();
+        HashSet<string>? seen = _ephemerals.ContainsKey(session) ? [] : null;
+        foreach (Znode znode in _tree.Indexes.EphemeralsOf(session))
+        {
+            string path = znode.Path;
+            if (_records.TryGetValue(path, out PendingZnode? record) && !(record.Exists && record.Stat.EphemeralOwner == session))
+                continue;
+            seen?.Add(path);
+            paths.Add(path);
+        }
+
+        if (seen is null)
+            return [.. paths];
+
+        foreach (PendingZnode record in _ephemerals[session])
+        {
+            if (record.Exists && record.Stat.EphemeralOwner == session && seen.Add(record.Path))
+                paths.Add(record.Path);
+        }
+
+        return [.. paths];
+    }
+
+    private void Remember(PendingZnode record, bool isNew)
+    {
+        if (!_inMulti)
+            return;
+
+        PendingZnode? before = null;
+        if (!isNew)
+        {
+            before = new PendingZnode(record.Path);
+            before.CopyFrom(record);
+        }
+
+        _undo.Add(new Undo(record, before));
+    }
+
+    private void RememberEphemeral(long owner, PendingZnode znode)
+    {
+        if (!_ephemerals.TryGetValue(owner, out LinkedList<PendingZnode>? list))
+            _ephemerals.Add(owner, list = new LinkedList<PendingZnode>());
+        list.AddLast(znode);
+    }
+
+    /// <summary>Proposals are applied in order, so the oldest entry of the session is the one that was just applied.</summary>
+    private void ForgetOldestEphemeral(long owner)
+    {
+        if (!_ephemerals.TryGetValue(owner, out LinkedList<PendingZnode>? list))
+            return;
+
+        list.RemoveFirst();
+        if (list.Count == 0)
+            _ephemerals.Remove(owner);
+    }
+
+    /// <summary>The limit on the encoded size of one session's ephemeral paths, in bytes.</summary>
+    public long MaxEphemeralBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Whether the session can own another ephemeral znode with this path.</summary>
+    public bool HasRoomForEphemeral(long session, string path) =>
+        _ephemeralBytes.GetValueOrDefault(session) + EntryRoom.SizeOf(path) <= MaxEphemeralBytes;
+
+    /// <summary>Counts the ephemerals that are already in the tree. The order of the sessions does not affect the result.</summary>
+    private void CountEphemerals()
+    {
+        foreach (long session in _tree.Indexes.SessionsWithEphemerals())
+        {
+            foreach (Znode znode in _tree.Indexes.EphemeralsOf(session))
+                AddEphemeralBytes(session, EntryRoom.SizeOf(znode.Path));
+        }
+    }
+
+    private void AddEphemeralBytes(long owner, long size)
+    {
+        long total = _ephemeralBytes.GetValueOrDefault(owner) + size;
+        if (total > 0)
+            _ephemeralBytes[owner] = total;
+        else
+            _ephemeralBytes.Remove(owner);
+        if (_inMulti)
+            _undoBytes.Add((owner, size));
+    }
+
     /// <summary>Notes that a proposal changed a record. The owner is set if the proposal created an ephemeral znode.</summary>
     private readonly record struct Touch(Zxid Zxid, PendingZnode Record, long EphemeralOwner);
+
+    private readonly record struct Undo(PendingZnode Record, PendingZnode? Before);
 }

@@ -1,7 +1,12 @@
+using System.Net;
 using System.Runtime.ExceptionServices;
 using Coordination.Protocol;
+using Coordination.Server.Configuration;
+using Coordination.Server.Consensus;
 using Coordination.Server.Network;
+using Coordination.Server.Network.Ensemble;
 using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Threading;
@@ -13,7 +18,7 @@ namespace Coordination.Server.Runtime;
 /// time runs the loop; the <see cref="ILoopRunner"/> chooses it. Any exception in an iteration or from the disk is final: the loop stops
 /// acknowledging and aborts all connections.
 /// </summary>
-internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
+internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 {
     private readonly Mailbox _mailbox = new();
     private readonly LoopLifetime _lifetime = new();
@@ -262,5 +267,177 @@ internal sealed partial class ReplicaLoop : IConnectionEvents, IDisposable
         }
 
         _lifetime.CompleteFailure(reason);
+    }
+
+    /// <summary>Writes a snapshot that includes everything applied so far, and returns its zxid once it is durable.</summary>
+    /// <exception cref="InvalidOperationException">The server is not serving, or the snapshot could not be written.</exception>
+    public async Task<Zxid> TakeSnapshotAsync()
+    {
+        Task<Zxid> written = await CallAsync((_, _) => _snapshots.Request()).ConfigureAwait(false);
+        return await UnlessEndedAsync(written).ConfigureAwait(false);
+    }
+
+    /// <summary>Disconnects all clients of a standalone server and replaces its state. Returns the new last zxid.</summary>
+    /// <param name="install">
+    /// Makes the new state durable, on the log thread. After a <see cref="BackupException"/>, the server continues with the old state.
+    /// </param>
+    /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
+    public async Task<Zxid> RestoreAsync(Func<ReplicaLoopDependencies, RecoveredState> install)
+    {
+        TaskCompletionSource<Zxid> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await CallAsync((_, _) => SetRestoring(true)).ConfigureAwait(false);
+
+        // This runs in a later iteration, so the last proposals of the old history are in the log's queue before the installation.
+        await CallAsync((_, _) =>
+        {
+            _log.Submit(Install);
+            return true;
+        }).ConfigureAwait(false);
+        return await UnlessEndedAsync(result.Task).ConfigureAwait(false);
+
+        void Install()
+        {
+            try
+            {
+                Resume(install(_dependencies));
+            }
+            catch (BackupException e)
+            {
+                Resume(state: null);
+                result.SetException(e);
+            }
+        }
+
+        void Resume(RecoveredState? state) => PostBriefly(new LoopInput(LoopInputKind.Call, () =>
+        {
+            if (_lifetime.HasEnded)
+                return;
+            if (state is not null)
+            {
+                _replica.Restore(state);
+                result.SetResult(state.LastZxid);
+            }
+
+            SetRestoring(false);
+        }));
+    }
+
+    /// <summary>Stops or resumes every source of transactions and snapshots: clients, session expiry and container cleanup.</summary>
+    private bool SetRestoring(bool isRestoring)
+    {
+        _dependencies.Restore.IsRestoring = _ticks.IsPaused = isRestoring;
+        if (isRestoring)
+        {
+            _snapshots.Bar();
+            _traffic.DisconnectSessions();
+        }
+        else
+        {
+            _snapshots.Allow();
+        }
+
+        return isRestoring;
+    }
+
+    private async Task<T> UnlessEndedAsync<T>(Task<T> task)
+    {
+        await Task.WhenAny(task, Faulted, _lifetime.Disposed).ConfigureAwait(false);
+        return task.IsCompleted ? await task.ConfigureAwait(false) : throw _lifetime.EndedException();
+    }
+
+    // The members that any thread can call. They reach the loop's state only through the mailbox.
+
+    /// <inheritdoc cref="LoopLifetime.Faulted"/>
+    public Task<Exception> Faulted => _lifetime.Faulted;
+
+    /// <summary>The quorum port and the connection to the leader. Null on a standalone server.</summary>
+    public LearnerTransport? Learners => _member?.Learners;
+
+    /// <inheritdoc/>
+    public void Accepted(ClientConnection connection) => Post(new LoopInput(LoopInputKind.Accepted, connection));
+
+    /// <inheritdoc/>
+    public void Readable(ClientConnection connection) => Post(new LoopInput(LoopInputKind.Readable, connection));
+
+    /// <inheritdoc/>
+    public void Writable(ClientConnection connection) => Post(new LoopInput(LoopInputKind.Writable, connection));
+
+    /// <inheritdoc/>
+    public void Refused(IPEndPoint remoteAddress, ConnectionLimit limit)
+    {
+        _dependencies.Metrics.ConnectionRefused();
+        _dependencies.Log.ConnectionRefused(remoteAddress, limit);
+    }
+
+    /// <inheritdoc/>
+    public void OutOfDescriptors() => _dependencies.Log.OutOfDescriptors();
+
+    /// <inheritdoc/>
+    public void AcceptFailed(string reason) => _dependencies.Log.AcceptFailed(reason);
+
+    /// <inheritdoc/>
+    public void HandshakeFailed(IPEndPoint remoteAddress, string reason)
+    {
+        _dependencies.Metrics.HandshakeFailed();
+        _dependencies.Log.HandshakeFailed(remoteAddress, reason);
+    }
+
+    /// <inheritdoc/>
+    public void Failed(Exception reason) => Post(new LoopInput(LoopInputKind.Fault, reason));
+
+    /// <summary>Stops at once: connections are aborted, and nothing more is acknowledged.</summary>
+    public void Kill() => Failed(new OperationCanceledException("The server was killed."));
+
+    /// <summary>Runs a consensus input, such as an election notification, on the loop.</summary>
+    public void PostToMember(Action<ZabPeer> input) => Post(new LoopInput(LoopInputKind.Member, () => input(_replica.Ensemble!)));
+
+    /// <summary>Closes the links to the members that the <see cref="LinkGate"/> now blocks.</summary>
+    public void CutBlocked() => PostToMember(_ => _member!.Peers.Traffic.CutBlocked());
+
+    /// <summary>Runs a function on the loop, where it can use the replica. Its exceptions go to the caller and do not fail the loop.</summary>
+    /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
+    public async Task<T> CallAsync<T>(Func<Replica, ClientTraffic, T> call)
+    {
+        if (Faulted.IsCompleted || _lifetime.Disposed.IsCompleted)
+            throw _lifetime.EndedException();
+
+        TaskCompletionSource<T> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(new LoopInput(LoopInputKind.Call, (Action)Run));
+        await Task.WhenAny(result.Task, _lifetime.Disposed).ConfigureAwait(false);
+        return result.Task.IsCompleted ? await result.Task.ConfigureAwait(false) : throw _lifetime.EndedException();
+
+        void Run()
+        {
+            try
+            {
+                result.TrySetResult(_lifetime.HasEnded ? throw _lifetime.EndedException() : call(_replica, _traffic));
+            }
+            catch (Exception e)
+            {
+                result.TrySetException(e);
+            }
+        }
+    }
+
+    /// <summary>Transfers leadership, and waits until this member serves clients again as a follower.</summary>
+    /// <param name="successor">The new leader. Null selects the first follower that can take over without an election.</param>
+    /// <param name="timeout">How long to wait.</param>
+    /// <param name="time">The clock for the timeout.</param>
+    /// <returns>The outcome. It is empty after a timeout, if the server has stopped, or if it won the next election itself.</returns>
+    public async Task<HandOverOutcome> HandOverAsync(long? successor, TimeSpan timeout, TimeProvider time)
+    {
+        Task<HandOverOutcome> outcome = await CallAsync((_, _) => _member!.TransferLeadership(successor)).ConfigureAwait(false);
+        await Task.WhenAny(outcome, Faulted, _lifetime.Disposed, Task.Delay(timeout, time)).ConfigureAwait(false);
+        return outcome.IsCompletedSuccessfully ? await outcome.ConfigureAwait(false) : default;
+    }
+
+    /// <summary>Stops gracefully: answers the requests that were read, makes them durable and closes the connections.</summary>
+    /// <param name="cancellationToken">Stops waiting for clients and the disk, and aborts the connections.</param>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        Post(new LoopInput(LoopInputKind.Call, (Action)_lifetime.BeginStop));
+        await using CancellationTokenRegistration registration =
+            cancellationToken.Register(() => Post(new LoopInput(LoopInputKind.Call, (Action)_lifetime.ForceStop)));
+        await Task.WhenAny(_lifetime.Drained, Faulted);
     }
 }

@@ -21,4 +21,19 @@ public sealed partial class CoordinationServerOptions
 
     /// <summary>Whether the server listens on <see cref="Port"/>, given the TLS settings.</summary>
     internal bool ListensOnClientPort => PlainPort || Tls.OnClientPort || Tls.Port is null;
+
+    /// <summary>The TLS settings for connections between members.</summary>
+    /// <value>Default: TLS is off.</value>
+    public QuorumTlsOptions QuorumTls { get; } = new();
+
+    /// <summary>The SASL settings for connections between members.</summary>
+    /// <value>Default: SASL is off.</value>
+    public QuorumSaslOptions QuorumSasl { get; } = new();
+
+    /// <summary>
+    /// Whether the server logs who changed which znode, in Apache ZooKeeper's audit format. The logger category is
+    /// <c>Coordination.Server.Audit</c>.
+    /// </summary>
+    /// <value>Default: false.</value>
+    public bool AuditEnabled { get; set; }
 }

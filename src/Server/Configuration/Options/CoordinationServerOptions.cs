@@ -70,4 +70,31 @@ public sealed partial class CoordinationServerOptions
         Ensemble = { InitLimit = 0, SyncLimit = 0 },
         FourLetterWords = new HashSet<string>(StringComparer.Ordinal) { "srvr" },
     };
+
+    /// <summary>The member list and other ensemble settings.</summary>
+    /// <value>Default: no members, so the server is standalone.</value>
+    public EnsembleOptions Ensemble { get; } = new();
+
+    /// <summary>
+    /// The host name that <see cref="ListenAddress"/> was given as, or null. A member resolves it again until it names this machine.
+    /// </summary>
+    internal string? ListenHost { get; set; }
+
+    /// <summary>Warnings for the operator that arose while the options were read.</summary>
+    internal List<string> Warnings { get; } = [];
+
+    /// <summary>The settings of the AdminServer, which serves HTTP commands and health probes.</summary>
+    /// <value>Default: off.</value>
+    public AdminServerOptions Admin { get; } = new();
+
+    /// <summary>The settings of the Prometheus endpoint.</summary>
+    /// <value>Default: off.</value>
+    public PrometheusOptions Prometheus { get; } = new();
+
+    /// <summary>
+    /// The latency from which a request is logged as a warning, with its operation, path, session and client address
+    /// (<c>coordination.slowRequestThreshold</c>). At most ten requests are logged in 10 seconds, and the rest are counted.
+    /// </summary>
+    /// <value>Zero to 24 days. Default: zero, which turns the log off.</value>
+    public TimeSpan SlowRequestThreshold { get; set; }
 }

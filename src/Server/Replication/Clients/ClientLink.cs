@@ -1,7 +1,25 @@
 using System.Net;
 using Coordination.Protocol;
+using Coordination.Server.Operations;
+using Coordination.Server.Sessions;
+using Coordination.Server.Watches;
 
 namespace Coordination.Server.Replication;
+
+/// <summary>The life cycle of a connection.</summary>
+internal enum LinkStage
+{
+    /// <summary>The handshake has not arrived, or is held until there is a leader.</summary>
+    Connecting,
+
+    /// <summary>The handshake waits for a transaction or for the leader.</summary>
+    AwaitingSession,
+
+    Serving,
+
+    /// <summary>The connection is closing or gone. It gets no more responses, and its requests are ignored.</summary>
+    Closed,
+}
 
 /// <summary>
 /// A client connection as the replica sees it. The runtime sends <see cref="Output"/> between turns, and only the thread that runs a turn
@@ -9,8 +27,14 @@ namespace Coordination.Server.Replication;
 /// </summary>
 /// <param name="id">Unique within the process, and increasing.</param>
 /// <param name="remoteAddress">The client's address, which is also its identity in the <c>ip</c> scheme.</param>
-internal sealed partial class ClientLink(long id, IPEndPoint remoteAddress)
+internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, ICaller
 {
+    private ReplyWriter? _replies;
+    private Identities? _identities;
+    private AuthId[]? _authIds;
+    private long _maxOutputBytes;
+    private SaslExchange? _sasl;
+
     public long Id { get; } = id;
 
     public IPEndPoint RemoteAddress { get; } = remoteAddress;
@@ -41,4 +65,94 @@ internal sealed partial class ClientLink(long id, IPEndPoint remoteAddress)
 
     /// <summary>The runtime's object for this connection. The replica does not use it.</summary>
     public object? Owner { get; init; }
+
+    internal LinkStage Stage { get; set; }
+
+    /// <summary>The session; null until the handshake has found it.</summary>
+    internal Session? Session { get; set; }
+
+    /// <summary>Whether a transaction has shown that the session moved to another server.</summary>
+    internal bool IsLeft { get; set; }
+
+    /// <summary>The handshake, while it waits for a leader.</summary>
+    internal ConnectRequest? HeldHandshake { get; set; }
+
+    internal SessionQueue Queue { get; } = new();
+
+    /// <summary>The earliest time for the next <see cref="QuorumProbe"/> while writes are rejected, in monotonic milliseconds.</summary>
+    internal long NextProbeAt { get; set; }
+
+    /// <summary>Whether some of its queued reads were deferred to a later turn.</summary>
+    internal bool IsBehind { get; set; }
+
+    /// <summary>The number of requests that wait for an earlier write or sync.</summary>
+    public int WaitingReads => Queue.Waiting;
+
+    /// <summary>The size of those requests.</summary>
+    public int WaitingBytes => Queue.WaitingBytes;
+
+    /// <summary>The estimated size of their responses.</summary>
+    public long WaitingAnswers => Queue.WaitingAnswers;
+
+    /// <summary>Whether the current transaction's events exceeded the limit. The connection is closed once it is applied.</summary>
+    internal bool IsFlooded { get; set; }
+
+    /// <summary>Whether the handshake had the read-only flag, which old clients omit. The response has it only in that case.</summary>
+    internal bool KnowsReadOnly { get; set; }
+
+    /// <summary>Whether the connection was admitted in read-only mode.</summary>
+    internal bool IsReadOnly { get; set; }
+
+    public LinkStatistics Statistics { get; } = new();
+
+    /// <summary>The session; 0 before the handshake is done.</summary>
+    public long SessionId => Session?.Id ?? 0;
+
+    /// <summary>The negotiated timeout; 0 before the handshake is done.</summary>
+    public int SessionTimeoutMilliseconds => Session?.NegotiatedMilliseconds ?? 0;
+
+    /// <inheritdoc/>
+    public Identities Identities => _identities!;
+
+    /// <summary>The connection's SASL exchange; null if SASL is not configured.</summary>
+    internal SaslExchange? Sasl => _sasl ??= Identities.Rules.Sasl?.Begin(Id);
+
+    Watcher ICaller.Watcher => this;
+
+    ErrorCode ICaller.OwnershipRefusal =>
+        Session is { IsLocal: true, IsUpgrading: false } ? ErrorCode.EphemeralOnLocalSession : ErrorCode.Ok;
+
+    long ICaller.ReplyRoom => _maxOutputBytes - Output.Length;
+
+    /// <summary>The identities in the form that is forwarded to the leader. They only grow, so the count validates the cache.</summary>
+    internal AuthId[] AuthIds => _authIds is { } known && known.Length == Identities.Count ? known : _authIds = Identities.ToAuthIds();
+
+    /// <inheritdoc/>
+    public override bool MayRead(Acl[] acl) => AccessControl.Allows(acl, Permissions.Read, Identities);
+
+    /// <summary>Attaches the connection to a replica.</summary>
+    internal void Enter(ReplyWriter replies, ReplicaOptions options, string? certificateSubject)
+    {
+        _replies = replies;
+        _maxOutputBytes = options.MaxOutputBytes;
+        _identities = new Identities(options.Access, RemoteAddress.Address, certificateSubject);
+    }
+
+    /// <inheritdoc/>
+    public override void Notify(WatchEventType type, string path, long zxid)
+    {
+        if (IsFlooded)
+            return;
+
+        int mark = Output.BeginFrame();
+        var writer = new JuteWriter(Output);
+        new ReplyHeader(WellKnownXid.Notification, zxid, ErrorCode.Ok).Write(ref writer);
+        new WatcherEvent(type, EventState.SyncConnected, path).Write(ref writer);
+        if (WantsSiblings && type == WatchEventType.NodeDeleted)
+            _replies!.AppendSiblings(this, path, ref writer);
+        writer.Flush();
+        Output.EndFrame(mark);
+        EventBytes += Output.Length - mark;
+        _replies!.EventSent(this, Output.Length - mark - sizeof(int));
+    }
 }
