@@ -58,7 +58,6 @@ internal sealed class LockTemplate
 }
 
 /// <summary>A lock that one request needs.</summary>
-/// <param name="Name">The name of the lock.</param>
 /// <param name="Timeout">How long to wait for it.</param>
 /// <param name="InvalidPlaceholder">The placeholder whose value cannot be part of a name, if any.</param>
 internal sealed record RequiredLock(string Name, TimeSpan Timeout, string? InvalidPlaceholder = null);

@@ -4,7 +4,6 @@ using Aspire.Hosting.ApplicationModel;
 namespace Coordination.Aspire.Hosting;
 
 /// <summary>The value of the connection string. Readers wait for it, because the port is known only when the server listens.</summary>
-/// <param name="resourceName">The name of the resource.</param>
 internal sealed class ServerAddress(string resourceName) : IValueProvider, IManifestExpressionProvider
 {
     private volatile TaskCompletionSource<string?> _value = new(TaskCreationOptions.RunContinuationsAsynchronously);

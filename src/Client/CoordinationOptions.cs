@@ -114,7 +114,6 @@ public sealed class CoordinationOptions
     public IList<CoordinationCredential> Credentials { get; } = [];
 
     /// <summary>Makes a copy, so that a running client does not change with the object it was configured from.</summary>
-    /// <returns>The copy.</returns>
     internal CoordinationOptions Clone()
     {
         var copy = new CoordinationOptions

@@ -76,7 +76,6 @@ internal static class CoordinationOptionsBinder
     };
 
     /// <summary>Binds a section. A null or empty value leaves its option unchanged, and keys that are not options are ignored.</summary>
-    /// <param name="section">The section.</param>
     /// <param name="options">The options to set.</param>
     /// <exception cref="OptionsValidationException">
     /// A value has the wrong form. The message never repeats a value, which may be secret.

@@ -14,8 +14,6 @@ internal static class CoordinationOptionsRules
     private static readonly TimeSpan LongestSpan = TimeSpan.FromDays(1);
 
     /// <summary>Every violation, each a sentence that names the member.</summary>
-    /// <param name="options">The options.</param>
-    /// <returns>The violations.</returns>
     public static IEnumerable<string> Violations(CoordinationOptions options)
     {
         if (options.ConnectionString.Length > 0 && ParseError(options) is { } error)
@@ -61,7 +59,6 @@ internal static class CoordinationOptionsRules
     }
 
     /// <summary>The first violation.</summary>
-    /// <param name="options">The options.</param>
     /// <returns>A sentence, or null.</returns>
     public static string? FirstViolation(CoordinationOptions options) => Violations(options).FirstOrDefault();
 

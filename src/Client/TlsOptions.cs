@@ -39,7 +39,6 @@ public sealed class TlsOptions
     public string? ServerName { get; set => field = NullIfEmpty(value); }
 
     /// <summary>Makes a copy.</summary>
-    /// <returns>The copy.</returns>
     internal TlsOptions Clone() => (TlsOptions)MemberwiseClone();
 
     // An environment variable that is defined but has no value is bound as an empty string.

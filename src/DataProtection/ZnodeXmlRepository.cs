@@ -11,9 +11,7 @@ namespace Coordination.DataProtection;
 /// Stores each key and each revocation in its own znode, which is never changed. The interface is synchronous, and every thread of the pool
 /// may be waiting for the keys, so the work runs on the caller's thread.
 /// </summary>
-/// <param name="client">The client.</param>
 /// <param name="path">The parent of the znodes.</param>
-/// <param name="time">The clock of the timeout.</param>
 /// <param name="logger">Receives the reason for a failed deletion.</param>
 internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, TimeProvider time, ILogger logger)
     : IDeletableXmlRepository

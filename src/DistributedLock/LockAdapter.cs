@@ -4,7 +4,6 @@ namespace Coordination.DistributedLockAdapter;
 
 /// <summary>Presents the lock recipe through DistributedLock's interface.</summary>
 /// <param name="name">The name that the caller passed.</param>
-/// <param name="recipe">The recipe.</param>
 internal sealed class LockAdapter(string name, Recipes.IDistributedLock recipe) : IDistributedLock
 {
     private readonly Acquirer _lock =

@@ -4,7 +4,6 @@ namespace Coordination.DistributedLockAdapter;
 
 /// <summary>Presents the reader-writer lock recipe through DistributedLock's interface.</summary>
 /// <param name="name">The name that the caller passed.</param>
-/// <param name="recipe">The recipe.</param>
 internal sealed class ReaderWriterLockAdapter(string name, Recipes.IDistributedReaderWriterLock recipe) : IDistributedReaderWriterLock
 {
     private readonly Acquirer _read =

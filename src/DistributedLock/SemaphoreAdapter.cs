@@ -4,7 +4,6 @@ namespace Coordination.DistributedLockAdapter;
 
 /// <summary>Presents the semaphore recipe through DistributedLock's interface.</summary>
 /// <param name="name">The name that the caller passed.</param>
-/// <param name="recipe">The recipe.</param>
 internal sealed class SemaphoreAdapter(string name, Recipes.IDistributedSemaphore recipe) : IDistributedSemaphore
 {
     private readonly Acquirer _lease =

@@ -96,11 +96,9 @@ internal sealed class ClusterZnodes
 
 /// <summary>Rows as of one table version.</summary>
 /// <param name="Stat">The metadata of the table's znode.</param>
-/// <param name="Rows">The rows.</param>
 internal sealed record TableSnapshot(ZnodeStat Stat, StoredRow[] Rows);
 
 /// <summary>The znodes of one silo.</summary>
-/// <param name="Row">The row.</param>
 /// <param name="Heartbeat">
 /// The heartbeat znode, or null if a cleanup stopped halfway. Older versions of Orleans's provider delete the znodes one at a time.
 /// </param>

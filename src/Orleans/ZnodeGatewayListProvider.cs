@@ -4,7 +4,6 @@ using Orleans.Runtime;
 namespace Coordination.OrleansClustering;
 
 /// <summary>Lists the gateways of the active silos. It never writes, so read permission is enough.</summary>
-/// <param name="znodes">The cluster's znodes.</param>
 /// <param name="refreshPeriod">How often Orleans reads the list.</param>
 internal sealed class ZnodeGatewayListProvider(ClusterZnodes znodes, TimeSpan refreshPeriod) : IGatewayListProvider
 {

@@ -8,7 +8,6 @@ using ErrorCode = Coordination.Protocol.ErrorCode;
 namespace Coordination.OrleansClustering;
 
 /// <summary>The membership table of a silo, in the layout of <see cref="ClusterZnodes"/>. All znodes are persistent.</summary>
-/// <param name="client">The application's client.</param>
 /// <param name="ownClusterId">The ID of the silo's cluster.</param>
 internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ownClusterId) : IMembershipTable
 {

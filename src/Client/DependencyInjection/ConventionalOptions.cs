@@ -12,7 +12,6 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
     private const string Name = "Coordination";
 
     /// <summary>Registers the setup once, before all others, so that options set in code take precedence.</summary>
-    /// <param name="services">The service collection.</param>
     public static void AddTo(IServiceCollection services)
     {
         if (!services.Any(static service => !service.IsKeyedService && service.ImplementationType == typeof(ConventionalOptions)))

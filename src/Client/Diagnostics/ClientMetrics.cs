@@ -57,7 +57,6 @@ internal sealed class ClientMetrics : IDisposable
     public void Show(SessionLoop loop) => _gauges = _meter is null ? null : new(_meter, loop, this, _client);
 
     /// <summary>Records the duration of an operation.</summary>
-    /// <param name="operation">The name of the operation.</param>
     /// <param name="elapsed">The time from the call to its result.</param>
     /// <param name="error">The exception type or the server's error code, or null on success.</param>
     public void Operation(string operation, TimeSpan elapsed, string? error)

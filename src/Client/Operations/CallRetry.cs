@@ -14,7 +14,6 @@ internal sealed class CallRetry
 
     /// <summary>Builds the pipeline.</summary>
     /// <param name="configure">The application's pipeline configuration.</param>
-    /// <param name="time">The clock for retry delays.</param>
     public CallRetry(Action<ResiliencePipelineBuilder> configure, TimeProvider time)
     {
         var builder = new ResiliencePipelineBuilder { TimeProvider = time };

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>Retries deletes in the background until the znode is known to be gone.</summary>
-/// <param name="operations">The operations.</param>
 /// <param name="metrics">Counts the pending deletes.</param>
 /// <param name="log">Logs failures that no caller is waiting for.</param>
 /// <param name="closing">Canceled when the client is disposed.</param>
@@ -26,7 +25,6 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private Sight Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
 
     /// <summary>Starts a delete.</summary>
-    /// <param name="path">The znode.</param>
     /// <param name="version">The expected version; null for any.</param>
     /// <returns>
     /// False if the znode was already absent. Await the task or pass it to <see cref="Leave"/>. If it fails with <see
@@ -66,7 +64,6 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     /// Finds and deletes any znode that a create with this prefix left behind. All creates under a parent share one search. Otherwise every
     /// attempt that timed out during an outage would start its own, and all would reach the servers when they recover.
     /// </summary>
-    /// <param name="parent">The parent.</param>
     /// <param name="prefix">The create's unique prefix, of length <see cref="ProtectedCreate.PrefixLength"/>.</param>
     public void Find(ZnodePath parent, string prefix)
     {
@@ -294,7 +291,6 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private readonly record struct Sight(int History, long Zxid);
 
     /// <summary>The caller that requested a delete.</summary>
-    /// <param name="Session">The caller's session.</param>
     /// <param name="MayHaveMadeAnother">Whether the caller received an error and may have reused the path since.</param>
     private readonly record struct Owner(long Session, bool MayHaveMadeAnother);
 }

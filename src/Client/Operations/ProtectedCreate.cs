@@ -6,7 +6,6 @@ namespace Coordination.Client;
 /// Creates a znode with a UUID in its name, so that it can be found after a lost reply. The format is Curator's:
 /// <c>_c_&lt;uuid&gt;-&lt;name&gt;</c>.
 /// </summary>
-/// <param name="operations">The operations.</param>
 /// <param name="parents">Creates missing parents.</param>
 /// <param name="deletes">Deletes a znode that a failed create may have left behind.</param>
 /// <param name="patience">The time after which a create is no longer retried.</param>

@@ -47,8 +47,6 @@ internal static class Refusal
         : new AuthenticationFailedException(authenticationFailure);
 
     /// <summary>The exception for a failed create. <see cref="ErrorCode.NoNode"/> refers to the parent, not to the path itself.</summary>
-    /// <param name="error">The server's error code.</param>
-    /// <param name="options">The create options.</param>
     /// <param name="path">The znode to create.</param>
     /// <param name="createsParents">Whether the client has already tried to create the parent.</param>
     /// <returns>The exception to throw.</returns>

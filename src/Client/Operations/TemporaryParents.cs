@@ -3,7 +3,6 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>A container that this client created and may delete.</summary>
-/// <param name="Path">Its path.</param>
 /// <param name="Czxid">The zxid of its create, which distinguishes it from a later znode at the same path.</param>
 internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
@@ -84,7 +83,6 @@ internal sealed class TemporaryParents
     }
 
     /// <summary>Returns the parents to check now, and forgets outdated ones. A parent that stays is returned less and less often.</summary>
-    /// <param name="now">The time.</param>
     /// <param name="isClosing">Whether the client is closing, so that no parent is worth keeping for its next use.</param>
     public List<OwnedParent> TakeDue(long now, bool isClosing)
     {

@@ -5,11 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Translates paths, sends requests and maps error codes for all operations. Runs outside the caller's context.</summary>
-/// <param name="loop">The session's I/O loop.</param>
 /// <param name="paths">Translates paths for the chroot.</param>
 /// <param name="access">Chooses the ACLs of new znodes.</param>
-/// <param name="metrics">The client's metrics.</param>
-/// <param name="traces">Whether tracing is enabled.</param>
 internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLists access, ClientMetrics metrics, bool traces)
 {
     // The size of a request that no caller awaits is not checked, so longer paths get their parents one request at a time.

@@ -19,7 +19,6 @@ internal enum Heartbeat
 /// The client's session state machine, without threads or clocks. It decides which session to request, which heartbeat is due, when a
 /// connection is dead and when the session must be presumed lost. A session that is presumed lost is never resumed.
 /// </summary>
-/// <param name="requestedTimeout">The session timeout to request.</param>
 /// <param name="configuredMargin">See <see cref="SessionDeadline"/>.</param>
 /// <param name="allowReadOnly">See <see cref="CoordinationOptions.AllowReadOnly"/>.</param>
 internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configuredMargin, bool allowReadOnly = false)

@@ -76,7 +76,6 @@ internal abstract class PendingRequest(OpCode type, BreakRule breakRule)
     public abstract void WriteBody(ref JuteWriter writer);
 
     /// <summary>Processes the response.</summary>
-    /// <param name="header">The reply's header.</param>
     /// <param name="reader">Positioned at the body; empty if there is none.</param>
     /// <param name="watches">The connection's watches, in which to record a watch that the request set.</param>
     /// <exception cref="JuteFormatException">The body is malformed. The client then drops the connection.</exception>

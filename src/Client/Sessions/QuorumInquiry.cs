@@ -4,7 +4,6 @@ namespace Coordination.Client;
 /// Checks whether the connected server has a quorum. Each check is a transaction on the whole ensemble, so concurrent callers share one,
 /// and none is sent if a quorum has confirmed another request recently.
 /// </summary>
-/// <param name="loop">The session's I/O loop.</param>
 /// <param name="maxAge">How long a confirmation stays valid. Null means a third of the session timeout, but at least one second.</param>
 internal sealed class QuorumInquiry(SessionLoop loop, TimeSpan? maxAge)
 {

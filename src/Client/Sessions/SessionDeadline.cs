@@ -72,7 +72,6 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     }
 
     /// <summary>Adopts another client's session. Its state is unknown, so no caller may rely on it until a quorum confirms it.</summary>
-    /// <param name="now">The current time.</param>
     /// <param name="timeout">The shortest timeout that was granted to the other client.</param>
     public void Adopt(TimeSpan now, TimeSpan timeout)
     {

@@ -18,7 +18,6 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     public GetChildren2Response? Siblings { get; private set; }
 
     /// <summary>Waits until the znode is deleted.</summary>
-    /// <param name="path">The znode.</param>
     /// <param name="cancellationToken">Removes the watch and cancels the wait.</param>
     /// <returns>A task that completes when the znode is absent.</returns>
     /// <exception cref="SessionLostException">The session ended during the wait.</exception>

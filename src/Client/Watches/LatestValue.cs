@@ -42,7 +42,6 @@ internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObse
     /// <summary>Delivers values inside <see cref="Publish"/>, for a recipe whose state must not lag behind that of its parts.</summary>
     /// <param name="next">Receives a value. It must not block or call user code.</param>
     /// <param name="completed">Runs after the last value.</param>
-    /// <returns>The subscription.</returns>
     public IDisposable Relay(Action<T> next, Action completed) => Subscribe(Observer.Create(next, completed), isInline: true);
 
     private void Notify(T value, bool isLast)

@@ -8,7 +8,6 @@ namespace Coordination.Client;
 /// merged into one from the earliest state to the latest, so the observer still ends with the current state.
 /// </summary>
 /// <param name="bound">The number of pending changes at which merging starts.</param>
-/// <param name="observer">The observer.</param>
 /// <param name="log">Logs an exception from the observer.</param>
 /// <param name="onFailed">Called after the observer has thrown.</param>
 internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, ILogger log, Action onFailed) : Delivery<TreeChange>(observer, log)

@@ -22,7 +22,6 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
     /// <param name="from">The first znode to read.</param>
     /// <param name="listener">The listener for one-shot watches on every znode that is read, or null to set no watches.</param>
     /// <param name="skips">Selects descendants whose subtrees are not read.</param>
-    /// <param name="cancellationToken">Cancels the reads.</param>
     /// <returns>The znodes that exist and are readable.</returns>
     public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> ReadAsync(
         ZnodePath from, IWatchListener? listener, Func<ZnodePath, bool> skips, CancellationToken cancellationToken)

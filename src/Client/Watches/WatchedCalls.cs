@@ -97,8 +97,6 @@ internal sealed class WatchedReads(ZnodeOperations operations)
     }
 
     /// <summary>Reads a znode, and sets a data watch only if it exists.</summary>
-    /// <param name="path">The znode.</param>
-    /// <param name="cancellationToken">Abandons the wait.</param>
     /// <param name="found">Receives the response under the I/O lock if the znode exists.</param>
     /// <returns>The znode, or null.</returns>
     public async ValueTask<Znode?> GetPresentAsync(ZnodePath path, CancellationToken cancellationToken, Action<GetDataResponse>? found = null)

@@ -37,9 +37,6 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// Ensures that the participant's znode exists and belongs to the current session. Each session uses a new name, because a leaving
     /// participant that waits for the old znode's deletion would miss it if the name were reused immediately.
     /// </summary>
-    /// <param name="data">The znode's data.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>The session.</returns>
     public async Task<SessionInfo> JoinAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         while (true)
@@ -106,7 +103,6 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// waits for the highest until it is the only one left.
     /// </summary>
     /// <param name="limit">The timeout.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if another participant was still inside after the timeout.</returns>
     public async Task<bool> LeaveAsync(WaitLimit limit, CancellationToken cancellationToken)
     {

@@ -10,8 +10,6 @@ namespace Coordination.Recipes;
 /// left. A slow participant can therefore always tell that it was counted, even after the others have deleted their znodes. A late
 /// participant joins the round by writing <c>ready</c> again while another one is still inside.
 /// </summary>
-/// <param name="context">The client, clock and logger.</param>
-/// <param name="path">The barrier's path.</param>
 /// <param name="participants">The number of participants that opens the barrier.</param>
 internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath path, int participants) : IDistributedDoubleBarrier
 {

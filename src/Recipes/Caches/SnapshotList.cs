@@ -5,7 +5,6 @@ namespace Coordination.Recipes;
 
 /// <summary>An immutable list that knows how it differs from the previous snapshot, so that a reader can update instead of rebuild.</summary>
 /// <typeparam name="T">The type of the items.</typeparam>
-/// <param name="items">The items.</param>
 /// <param name="source">Identifies the series of snapshots. A snapshot must not keep its predecessors alive.</param>
 /// <param name="version">The number of changes in that series so far.</param>
 /// <param name="lastChange">The most recent of those changes.</param>

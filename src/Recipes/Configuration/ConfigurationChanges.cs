@@ -9,7 +9,6 @@ internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
     private const string Masked = "***";
 
     /// <summary>Describes a change.</summary>
-    /// <param name="changed">The keys that changed.</param>
     /// <param name="after">The new values.</param>
     /// <returns>For example <c>Old removed, Prices:Vat</c>.</returns>
     public string Describe(IReadOnlyCollection<string> changed, IReadOnlyDictionary<string, string?> after)

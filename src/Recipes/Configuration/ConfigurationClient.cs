@@ -19,7 +19,6 @@ internal static class ConfigurationClient
     /// <summary>
     /// Checks the connection settings without connecting. A retry cannot fix a malformed setting, so even an optional source throws.
     /// </summary>
-    /// <param name="source">The source.</param>
     /// <exception cref="InvalidOperationException">A setting is malformed.</exception>
     public static void CheckSettings(CoordinationConfigurationSource source)
     {

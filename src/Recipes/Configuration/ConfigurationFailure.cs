@@ -6,7 +6,6 @@ namespace Coordination.Recipes;
 internal static class ConfigurationFailure
 {
     /// <summary>States the cause and how to fix it.</summary>
-    /// <param name="source">The source.</param>
     /// <param name="failure">The error, or null if the load timed out.</param>
     /// <param name="hasConnected">Whether the client has established a session.</param>
     /// <returns>One or more complete sentences.</returns>

@@ -44,7 +44,6 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     public InvalidDataException? Error => SubtreeSnapshot.SizeError(_znodes.Count, roots[0]) ?? _errors.Values.FirstOrDefault();
 
     /// <summary>Checks the depth of a key.</summary>
-    /// <param name="key">The key.</param>
     /// <returns>A sentence that states the limit if the key exceeds <see cref="MaxDepth"/>, otherwise null.</returns>
     public static string? DepthViolation(string key) => key.AsSpan().Count(':') < MaxDepth
         ? null

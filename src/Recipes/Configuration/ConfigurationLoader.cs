@@ -6,7 +6,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>The background loop of a source. It decides when to read, and passes each result to the provider.</summary>
-/// <param name="source">The source.</param>
 /// <param name="roots">The subtrees to read.</param>
 /// <param name="provider">Receives the results.</param>
 internal sealed class ConfigurationLoader(

@@ -19,7 +19,6 @@ internal sealed partial class ConfigurationLog
     private ILogger? _logger;
 
     /// <summary>Writes the buffered entries to the logger, and sends all later entries directly to it.</summary>
-    /// <param name="logger">The application's log.</param>
     public void Attach(ILogger logger)
     {
         Action<ILogger>[] kept;

@@ -8,8 +8,6 @@ internal static class ConfigurationRoots
     private const string Shared = "application";
 
     /// <summary>Returns the result of <see cref="Of"/> as validated paths.</summary>
-    /// <param name="source">The source.</param>
-    /// <returns>The paths.</returns>
     /// <exception cref="InvalidOperationException">One of them is not a valid path.</exception>
     public static ZnodePath[] PathsOf(CoordinationConfigurationSource source)
     {
@@ -23,7 +21,6 @@ internal static class ConfigurationRoots
     }
 
     /// <summary>Lists the znodes whose subtrees the source reads.</summary>
-    /// <param name="source">The source.</param>
     /// <returns>The paths, in order of precedence. A later one overrides an earlier one.</returns>
     public static IEnumerable<string> Of(CoordinationConfigurationSource source)
     {

@@ -11,7 +11,6 @@ namespace Coordination.Recipes;
 internal static class ConfigurationText
 {
     /// <summary>Decodes text: UTF-8, unless a byte-order mark specifies another encoding.</summary>
-    /// <param name="znode">The znode.</param>
     /// <param name="isDamaged">Whether bytes that are not UTF-8 were replaced.</param>
     /// <returns>The text without the byte-order mark.</returns>
     /// <exception cref="InvalidDataException">The compressed data is corrupt.</exception>
@@ -35,8 +34,6 @@ internal static class ConfigurationText
 
     /// <summary>Flattens a document with the parser of .NET's JSON file provider.</summary>
     /// <param name="znode">The znode, for error messages.</param>
-    /// <param name="text">Its text.</param>
-    /// <returns>The keys.</returns>
     /// <exception cref="InvalidDataException">The text is not a JSON object, or it has a duplicate key.</exception>
     [SuppressMessage("Design", "MA0054:Embed the caught exception as innerException", Justification = "Its message can contain secrets.")]
     public static IDictionary<string, string?> Flatten(Znode znode, string text)

@@ -30,13 +30,11 @@ internal sealed class ConfigurationValues
 
     /// <summary>Lists the names of a section's children, in no particular order.</summary>
     /// <param name="section">The path of the section, or null for the top level.</param>
-    /// <returns>The names.</returns>
     public IEnumerable<string> ChildrenOf(string? section) =>
         _sections.GetValueOrDefault(section is null ? "" : section + ConfigurationPath.KeyDelimiter, NoNames).Keys;
 
     /// <summary>Whether another set has a different value for a key, or only one of the sets has the key.</summary>
     /// <param name="other">The other set.</param>
-    /// <param name="key">The key.</param>
     /// <returns>True if the sets differ for this key.</returns>
     public bool Differs(ConfigurationValues other, string key) =>
         Keys.TryGetValue(key, out string? own) != other.Keys.TryGetValue(key, out string? value) || own != value;

@@ -116,11 +116,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     }
 
     /// <summary>Records and logs why the server's values could not be read.</summary>
-    /// <param name="exception">The cause.</param>
     public void Fail(Exception exception) => Fail(exception, ConfigurationRejection.OfLoad(exception), readFailed: true);
 
     /// <summary>Starts reporting the rollout status, unless that has been done or is turned off.</summary>
-    /// <param name="application">The application's name.</param>
     /// <param name="optionsRejection">Returns why the application's options reject the values in effect, or null.</param>
     public void StartReporting(string application, Func<string?> optionsRejection)
     {

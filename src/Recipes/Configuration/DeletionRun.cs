@@ -4,7 +4,6 @@ namespace Coordination.Recipes;
 /// Remembers the values from before a series of deletes, so that they can be restored if the root is deleted too. A recursive delete
 /// removes the root last, and the source may reload several times before then.
 /// </summary>
-/// <param name="time">The clock.</param>
 internal sealed class DeletionRun(TimeProvider time)
 {
     /// <summary>

@@ -6,7 +6,6 @@ namespace Coordination.Recipes;
 /// Stores the last known values as a flat JSON object, and replaces the whole file on each write. Only the owner can read a new file,
 /// because values may be secret. An empty configuration never overwrites the file, because the file must survive a loss of the znodes.
 /// </summary>
-/// <param name="path">The file.</param>
 /// <param name="log">Receives file errors, which never stop the application.</param>
 internal sealed class FallbackFile(string path, ConfigurationLog log)
 {

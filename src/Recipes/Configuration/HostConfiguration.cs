@@ -13,7 +13,6 @@ using Microsoft.Extensions.Primitives;
 namespace Coordination.Recipes;
 
 /// <summary>Connects the host's configuration sources and live options to its services, and reports their health.</summary>
-/// <param name="services">The container.</param>
 internal sealed class HostConfiguration(IServiceProvider services) : IHealthCheck, IDisposable
 {
     private const string HealthCheckName = "coordination-configuration";
@@ -43,7 +42,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     /// <summary>Finds the providers that a configuration lists, including those of chained configurations.</summary>
     /// <param name="configuration">The configuration, if there is one.</param>
-    /// <returns>The providers.</returns>
     public static IEnumerable<CoordinationConfigurationProvider> FindIn(IConfiguration? configuration) =>
         (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider => provider switch
         {
@@ -53,7 +51,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }) ?? [];
 
     /// <summary>Registers the service and its health check once.</summary>
-    /// <param name="services">The service collection.</param>
     public static void AddTo(IServiceCollection services)
     {
         if (services.Any(static service => service.ServiceType == typeof(HostConfiguration)))

@@ -9,7 +9,6 @@ namespace Coordination.Recipes;
 /// server. A znode that keeps changing would prevent that, so znodes that change again are read together in one atomic request. Further
 /// events for them do not matter: the copy then matches the server at the moment of that request.
 /// </remarks>
-/// <param name="client">The client.</param>
 /// <param name="roots">The roots, none under another.</param>
 /// <param name="tracker">The tracker of the roots, which the reader disposes.</param>
 internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IReadOnlyList<ZnodePath> roots, ZnodeChangeTracker tracker)

@@ -27,7 +27,6 @@ internal sealed class OptionsState
     private bool _isIncomplete;
 
     /// <summary>Copies the values.</summary>
-    /// <param name="options">The options object.</param>
     /// <param name="onlyKnownType">With Native AOT, the only type whose properties are known; otherwise null.</param>
     public OptionsState(object? options, Type? onlyKnownType)
     {

@@ -24,7 +24,6 @@ internal sealed class StrictBinder
     private InvalidOperationException? _error;
 
     /// <summary>Fills options from a section, or throws if a value would be dropped.</summary>
-    /// <param name="section">The section.</param>
     /// <param name="options">The object to fill.</param>
     /// <param name="custom">The application's binding delegate, or null for the reflection binder.</param>
     public static void Bind<TOptions>(IConfiguration section, TOptions options, Action<IConfiguration, TOptions>? custom)

@@ -26,7 +26,6 @@ internal interface ISubtreeReader : IDisposable
 
     /// <summary>Reads the changes since the previous result.</summary>
     /// <param name="everything">Whether to read every znode. The first read always does.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The changes, or null if the reader is broken or the znodes kept changing for <see cref="MaxPasses"/> passes.</returns>
     /// <exception cref="InvalidDataException">The subtrees are too large.</exception>
     Task<SubtreeChanges?> TryReadAsync(bool everything, CancellationToken cancellationToken);

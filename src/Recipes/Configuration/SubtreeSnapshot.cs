@@ -39,9 +39,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     /// Reads subtrees in two passes: first the data and children, and then every stat again. If no stat differs, the result is a consistent
     /// snapshot of the moment between the passes.
     /// </summary>
-    /// <param name="client">The client.</param>
     /// <param name="roots">The roots, none under another.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The snapshot, or null if the tree changed meanwhile.</returns>
     /// <exception cref="InvalidDataException">The tree is too large.</exception>
     public static async Task<SubtreeSnapshot?> TryReadAsync(

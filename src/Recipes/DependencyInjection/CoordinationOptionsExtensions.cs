@@ -26,7 +26,6 @@ public static class CoordinationOptionsExtensions
     }
 
     /// <summary>Writes the buffered log entries to the application's log when the host starts.</summary>
-    /// <param name="services">The container.</param>
     private sealed class ConfigurationLogHandover(IServiceProvider services) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)

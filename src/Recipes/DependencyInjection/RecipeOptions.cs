@@ -10,8 +10,6 @@ internal static class RecipeOptions
 {
     /// <summary>Adds a configuration delegate for the named options, and registers their validation once.</summary>
     /// <typeparam name="TOptions">The options.</typeparam>
-    /// <param name="services">The services.</param>
-    /// <param name="name">The name of the options.</param>
     /// <param name="configure">The delegate that configures the options.</param>
     /// <param name="violation">Returns the error message, or null if the options are valid.</param>
     public static void AddRecipeOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
@@ -31,9 +29,6 @@ internal static class RecipeOptions
 
     /// <summary>Returns the current value of the named options.</summary>
     /// <typeparam name="TOptions">The options.</typeparam>
-    /// <param name="services">The container.</param>
-    /// <param name="name">The name of the options.</param>
-    /// <returns>The options.</returns>
     /// <exception cref="OptionsValidationException">The options are invalid, and no host has validated them at startup.</exception>
     public static TOptions OptionsNamed<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
         this IServiceProvider services, string name)

@@ -8,14 +8,10 @@ namespace Coordination.Recipes;
 internal static class ServiceEndpoint
 {
     /// <summary>Builds the instance to register.</summary>
-    /// <param name="service">The service's name.</param>
-    /// <param name="id">The instance's id.</param>
-    /// <param name="options">The registration options.</param>
     /// <param name="urls">The URLs that the application listens on, if known.</param>
     /// <param name="now">The time of registration.</param>
     /// <param name="isLocal">Whether callers are expected on this machine, so that a loopback URL is useful.</param>
     /// <param name="configured">The URLs that have a name in the web server's configuration.</param>
-    /// <returns>The instance.</returns>
     /// <exception cref="InvalidOperationException">There is no address that a caller could use.</exception>
     public static ServiceInstance Describe(
         string service,

@@ -13,7 +13,6 @@ internal sealed record WebServer(IReadOnlyList<string> Urls, bool IsInMemory)
     private const string AddressesType = "Microsoft.AspNetCore.Hosting.Server.Features.IServerAddressesFeature" + Assembly;
 
     /// <summary>Describes the server as it is now. Its URLs are final once the application has started.</summary>
-    /// <param name="services">The container.</param>
     /// <returns>Null if the application has no web server.</returns>
     public static WebServer? Find(IServiceProvider services)
     {

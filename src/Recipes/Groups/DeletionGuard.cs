@@ -7,8 +7,6 @@ namespace Coordination.Recipes;
 /// Reports the deletion of an existing znode. A stream of views cannot do that reliably: if the znode is created and deleted between two
 /// reads, both views show it as absent.
 /// </summary>
-/// <param name="context">The client and the clock.</param>
-/// <param name="path">The znode.</param>
 /// <param name="onGone">
 /// Called when the znode is deleted. Also called when the session is lost, because the next session may already have re-created the znode.
 /// </param>

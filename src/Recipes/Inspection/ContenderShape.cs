@@ -35,7 +35,6 @@ internal readonly record struct ContenderShape(ContenderFamily Family, LockMode 
         ("write-", ContenderFamily.BareReaderWriter, LockMode.Exclusive),
     ];
 
-    /// <param name="path">The path of a znode.</param>
     /// <param name="stat">Its stat, or the default value if it cannot be read.</param>
     /// <returns>Null if the znode is not a contender.</returns>
     public static ContenderShape? Of(ZnodePath path, in ZnodeStat stat)

@@ -11,7 +11,6 @@ namespace Coordination.Recipes;
 /// <param name="TimeZone">The time zone of the schedule.</param>
 /// <param name="Next">The next occurrence, or null if the job is paused or has yet to be scheduled.</param>
 /// <param name="Last">The latest occurrence that was started or skipped. It never decreases, even if the servers' clock does.</param>
-/// <param name="Paused">Whether the job is paused.</param>
 /// <param name="Triggered">Whether a manual run is waiting.</param>
 /// <param name="Losses">How many attempts of the latest run's occurrence were lost.</param>
 internal sealed record JobRecord(

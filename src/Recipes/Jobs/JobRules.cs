@@ -3,7 +3,6 @@ namespace Coordination.Recipes;
 /// <summary>Decides what the holder of a job's lock does next. It performs no I/O and reads no clock.</summary>
 /// <param name="schedule">This instance's schedule.</param>
 /// <param name="skipsMissedRuns">See <see cref="ScheduledJobOptions.SkipMissedRuns"/>.</param>
-/// <param name="identity">This instance's identity.</param>
 internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, string identity)
 {
     public const int MaxLosses = 3;
@@ -26,7 +25,6 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     public JobRecord Create(DateTimeOffset now) => new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now));
 
     /// <summary>Returns the next record, which is equal to the given one if there is nothing to do.</summary>
-    /// <param name="record">The stored record.</param>
     /// <param name="now">The time on the servers' clock.</param>
     /// <param name="fencingToken">The token of the lock. If the result has a running attempt with this token, the caller runs it.</param>
     public JobRecord Advance(JobRecord record, DateTimeOffset now, long fencingToken)

@@ -40,7 +40,6 @@ internal static class LockTimeout
 
     /// <summary>Identifies a lock in a message.</summary>
     /// <param name="name">The lock's name, which equals the path if the lock was created from a path.</param>
-    /// <param name="path">The lock's path.</param>
     /// <returns>The path, preceded by the name if that differs.</returns>
     public static string Describe(string name, ZnodePath path) => name == path.Value ? name : $"'{name}' at {path}";
 }

@@ -10,7 +10,6 @@ namespace Coordination.Recipes;
 /// </summary>
 /// <param name="members">The path of the group.</param>
 /// <param name="self">The ID of the member.</param>
-/// <param name="partitions">The names of the partitions.</param>
 internal sealed class PartitionOwnership(ZnodePath members, string self, string[] partitions) : SnapshotBuilder<ImmutableHashSet<string>>
 {
     private readonly ulong[] _ownWeights = [.. partitions.Select(partition => RendezvousHash.Weight(self, partition))];

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>One znode in a queue.</summary>
-/// <param name="Path">The znode's path.</param>
 /// <param name="Sequence">The sequence number in its name.</param>
 /// <param name="Czxid">The zxid of its create. A reader that was downgraded from a writer keeps the writer's czxid.</param>
 /// <param name="Owner">The session that owns it.</param>

@@ -43,7 +43,6 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// Creates a contender. If this throws, no znode stays behind. If the lock may be free, the queue is listed in the same round trip.
     /// </summary>
     /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
-    /// <param name="cancellationToken">Cancels the create.</param>
     /// <returns>The contender, and the queue if it could be read.</returns>
     public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {

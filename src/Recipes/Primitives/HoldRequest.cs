@@ -19,7 +19,6 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>Runs the attempt with its own metrics and span.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
-    /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>The hold, or null after the timeout.</returns>
     public async Task<Hold?> RunAsync(TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken)
     {
@@ -38,7 +37,6 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <param name="limit">The timeout of the whole acquisition.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
     /// <param name="mayReturn">Whether the caller has already queued for this acquisition, so that an outage does not end its wait.</param>
-    /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>The hold, or null after the timeout.</returns>
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)

@@ -13,7 +13,6 @@ internal static class ObservableRetry
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <param name="source">The stream. Each subscription must start with the current state.</param>
     /// <param name="suspended">Receives each error. The last value may be stale until the next one arrives.</param>
-    /// <param name="time">The clock of the delay.</param>
     /// <returns>A stream that fails only on permanent errors, such as rejected credentials.</returns>
     public static IObservable<T> RetryRefused<T>(this IObservable<T> source, Action<Exception> suspended, TimeProvider time) =>
         source.RetryWhen(errors => errors.SelectMany(error =>

@@ -31,7 +31,6 @@ internal static class QueueItemName
     public static string WithoutSequence(string name) => name[..^SequenceDigits];
 
     /// <summary>Sorts the items of a queue into delivery order.</summary>
-    /// <param name="kind">The queue's kind.</param>
     /// <param name="names">The children of the queue's path. Those that are not items are skipped.</param>
     /// <returns>The items, each with its due time in milliseconds since the Unix epoch.</returns>
     public static IEnumerable<(string Name, long DueAt)> InOrder(QueueKind kind, IEnumerable<string> names)

@@ -28,7 +28,6 @@ internal sealed class QueueReader : IDisposable
 
     /// <summary>Waits for an unlocked item and locks it.</summary>
     /// <param name="cancellationToken">Cancels the wait without leaving a lock behind.</param>
-    /// <returns>The item.</returns>
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     public async Task<QueueItem> NextAsync(CancellationToken cancellationToken)
     {

@@ -14,7 +14,6 @@ internal abstract class ValueFormat<T>
     public abstract ReadOnlyMemory<byte> Write(T value);
 
     /// <summary>Deserializes the data of a znode.</summary>
-    /// <param name="znode">The znode.</param>
     /// <param name="seed">
     /// The value to return for an empty znode, in formats that never write empty data. Other clients create the znode first and write its
     /// value later.

@@ -12,7 +12,6 @@ namespace Coordination.Server.Commands;
 /// <summary>What a server in the foreground starts from.</summary>
 /// <param name="File">The configuration file, if one is given.</param>
 /// <param name="Definitions">Arguments of the form <c>-Dname=value</c>.</param>
-/// <param name="Variables">The environment variables.</param>
 /// <param name="Listening">Called once the server's ports are open.</param>
 internal sealed record ServeRequest(
     string? File, IReadOnlyList<string> Definitions, IDictionary Variables, Action<ServerHost, CoordinationServerOptions>? Listening = null);

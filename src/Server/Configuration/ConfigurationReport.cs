@@ -2,7 +2,6 @@ namespace Coordination.Server.Configuration;
 
 /// <summary>Collects the problems and warnings of a configuration, so that one start reports all of them.</summary>
 /// <param name="prefix">Precedes each problem that has no location of its own, such as <c>zoo.cfg: </c>.</param>
-/// <param name="warnings">Receives the warnings.</param>
 internal sealed class ConfigurationReport(string prefix, List<string> warnings)
 {
     private readonly List<string> _problems = [];

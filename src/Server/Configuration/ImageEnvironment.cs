@@ -8,7 +8,6 @@ namespace Coordination.Server.Configuration;
 /// The <c>ZOO_*</c> variables of the official ZooKeeper Docker image. The image turns them into a <c>zoo.cfg</c> and a <c>myid</c> file,
 /// each only if that file does not exist.
 /// </summary>
-/// <param name="environment">The process environment.</param>
 internal sealed class ImageEnvironment(IDictionary environment)
 {
     private const string Id = "ZOO_MY_ID";

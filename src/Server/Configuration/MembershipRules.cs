@@ -10,7 +10,6 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 /// <param name="options">The other ensemble settings.</param>
 /// <param name="source">The location of the list, for messages.</param>
-/// <param name="warn">Receives warnings.</param>
 internal sealed class MembershipRules(EnsembleOptions options, string source, Action<string> warn)
 {
     /// <summary>Runs a parser of member lists and adds the location to its error.</summary>

@@ -12,7 +12,6 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
     /// <summary>Reads all sources. The command line overrides the environment, and the environment overrides the file.</summary>
     /// <param name="file">A <c>zoo.cfg</c>, or null if the command line names none.</param>
     /// <param name="arguments">Arguments of the form <c>-Dname=value</c>.</param>
-    /// <param name="environment">The process environment.</param>
     /// <exception cref="ServerConfigurationException">The configuration is invalid. The message has one line for each problem.</exception>
     public static ServerConfiguration Read(string? file, IEnumerable<string> arguments, IDictionary environment)
     {
@@ -56,7 +55,6 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
     }
 
     /// <summary>Reads and decodes a file that an operator edits.</summary>
-    /// <param name="path">The file.</param>
     /// <param name="failure">The start of the message if the file cannot be read.</param>
     /// <exception cref="ServerConfigurationException">The file cannot be read or is too large.</exception>
     public static string ReadText(string path, string failure)

@@ -6,7 +6,6 @@ namespace Coordination.Server.Configuration;
 
 /// <summary>Applies keys and values from any source to the options. It reports a bad one and continues with the next.</summary>
 /// <param name="options">Receives the values.</param>
-/// <param name="report">Receives problems and warnings.</param>
 /// <param name="corrects">Whether to correct invalid values as Apache ZooKeeper does. An application's own section has no need for it.</param>
 internal sealed partial class SettingsReader(CoordinationServerOptions options, ConfigurationReport report, bool corrects = true)
 {
@@ -18,7 +17,6 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
 
     /// <summary>Applies one setting.</summary>
     /// <param name="key">The key, with or without the prefix <c>zookeeper.</c>.</param>
-    /// <param name="value">The value.</param>
     /// <param name="where">The location, for messages.</param>
     /// <param name="line">The unparsed line if the source is a <c>zoo.cfg</c> or stands for one; otherwise null.</param>
     /// <returns>False if the key is unknown.</returns>

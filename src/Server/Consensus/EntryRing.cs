@@ -62,7 +62,6 @@ internal sealed class EntryRing(int maxBytes)
 
     /// <summary>Copies an entry to the end of the ring.</summary>
     /// <param name="zxid">A zxid greater than the last one.</param>
-    /// <param name="entry">The entry.</param>
     /// <param name="needed">The index of the first entry that must not be evicted.</param>
     /// <returns>The last entry that was evicted, if any.</returns>
     public Zxid? Append(Zxid zxid, ReadOnlySpan<byte> entry, long needed)

@@ -3,7 +3,6 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>A member's role, and whether it may serve.</summary>
-/// <param name="State">The role.</param>
 /// <param name="Leader">
 /// The leader's id, or -1 during an election. With a <c>Master</c>, it is the leader at the time of the election.
 /// </param>

@@ -14,7 +14,6 @@ internal sealed class MasterChoice(long own)
 
     /// <summary>Returns the next follower to try, or null for the leader.</summary>
     /// <param name="configuration">The members.</param>
-    /// <param name="leader">The leader's id.</param>
     /// <param name="mayServe">Whether a voter may be reachable. The previous leader usually is not.</param>
     public long? Next(QuorumConfiguration configuration, long leader, Predicate<long> mayServe)
     {

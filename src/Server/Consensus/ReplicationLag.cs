@@ -10,7 +10,6 @@ internal static class ReplicationLag
 {
     /// <summary>Finds the follower with the largest lag that the quorum can do without, if all followers together lag too much.</summary>
     /// <param name="leader">An established leader.</param>
-    /// <param name="learners">Its learners.</param>
     public static LearnerProgress? FindFollowerToDrop(ZabPeer leader, LearnerSet learners)
     {
         long limit = LimitOf(leader);

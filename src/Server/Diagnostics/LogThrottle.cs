@@ -1,7 +1,6 @@
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>Rate-limits log messages. The first messages of a kind in an interval are logged, and the rest are reported as one count.</summary>
-/// <param name="time">Measures the intervals.</param>
 /// <param name="summarize">Logs how many messages of a kind were suppressed.</param>
 internal sealed class LogThrottle(TimeProvider time, Action<string, long> summarize)
 {

@@ -1,7 +1,6 @@
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>What recovery did at startup.</summary>
-/// <param name="SnapshotLoad">The time to load the snapshot.</param>
 /// <param name="Replay">The time to replay the log after it.</param>
 /// <param name="Transactions">The number of replayed transactions.</param>
 /// <param name="DigestMismatches">Transactions whose recorded digest did not match the tree.</param>

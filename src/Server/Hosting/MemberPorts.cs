@@ -23,7 +23,6 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
     /// opens and answers probes: Kubernetes publishes a pod's name only after its readiness probe has succeeded.
     /// </summary>
     /// <param name="failed">Receives an error that occurs in the background.</param>
-    /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="IOException">A port cannot be bound.</exception>
     /// <exception cref="ServerConfigurationException">The host is an IP address of another machine.</exception>
     public async Task OpenAsync(Action<Exception> failed, CancellationToken cancellationToken)

@@ -22,7 +22,6 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly PollingTransport? _polled;
     private readonly StreamTransport? _secure;
 
-    /// <param name="options">The settings.</param>
     /// <param name="surroundings">The clock and the name resolver.</param>
     /// <param name="certificates">The certificates, or null without TLS.</param>
     /// <param name="events">The event loop.</param>

@@ -9,7 +9,6 @@ namespace Coordination.Server.Network;
 /// A non-blocking connection to a client or another member. Only the event loop calls it, so it needs no locks. It holds a buffer only
 /// while bytes are waiting, so an idle connection holds none.
 /// </summary>
-/// <param name="remoteAddress">The peer's address.</param>
 internal abstract class ClientConnection(IPEndPoint remoteAddress)
 {
     private const int FirstBuffer = 16 << 10;

@@ -13,7 +13,6 @@ internal interface ITransport : IAsyncDisposable
     void Listen(Listener listener);
 
     /// <summary>Takes ownership of a socket that is connected to another member. At most one callback runs, on any thread.</summary>
-    /// <param name="dialed">The socket.</param>
     /// <param name="opened">Receives the connection.</param>
     /// <param name="failed">Receives the reason why the socket was closed instead.</param>
     void Adopt(DialedSocket dialed, Action<ClientConnection> opened, Action<string> failed);
@@ -24,7 +23,6 @@ internal interface ITransport : IAsyncDisposable
 }
 
 /// <summary>A connected, non-blocking socket on which nothing was sent or received yet.</summary>
-/// <param name="Socket">The socket.</param>
 /// <param name="Remote">The address that was dialed.</param>
 /// <param name="Server">The id of the member that is expected at that address.</param>
 internal sealed record DialedSocket(Socket Socket, IPEndPoint Remote, long Server);

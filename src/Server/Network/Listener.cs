@@ -5,7 +5,6 @@ namespace Coordination.Server.Network;
 
 /// <summary>A listening socket and the rules for admitting its connections.</summary>
 /// <param name="Socket">The socket, from <see cref="Bind"/>.</param>
-/// <param name="Counter">The connection limits.</param>
 /// <param name="Accepted">Receives each admitted connection.</param>
 internal sealed record Listener(Socket Socket, ConnectionCounter Counter, Action<ClientConnection> Accepted)
 {

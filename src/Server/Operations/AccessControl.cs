@@ -48,7 +48,6 @@ internal static class AccessControl
 
     /// <summary>Converts an ACL to its stored form: removes duplicates and replaces <c>auth</c> with the caller's identities.</summary>
     /// <param name="requested">The ACL in the request.</param>
-    /// <param name="identities">The caller's identities.</param>
     /// <param name="room">The space left in the log entry. <c>auth</c> can expand a short request into a long ACL.</param>
     /// <returns>The ACL, or null if the requested ACL is invalid or does not fit in the log entry.</returns>
     public static Acl[]? Normalize(IReadOnlyList<Acl>? requested, Identities identities, EntryRoom room)

@@ -21,7 +21,6 @@ internal sealed class AuthOperation() : Operation(OpCode.Auth)
 internal sealed class SaslOperation() : Operation(OpCode.Sasl)
 {
     /// <summary>Processes the token in a request.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="identities">The connection's identities, to which the authenticated user is added.</param>
     /// <param name="exchange">The connection's exchange, or null if no users are configured.</param>
     /// <exception cref="JuteFormatException">The request has no token. The server then closes the connection.</exception>

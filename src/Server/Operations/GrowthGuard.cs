@@ -43,9 +43,6 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     }
 
     /// <summary>Counts a new znode, if it fits.</summary>
-    /// <param name="path">The path.</param>
-    /// <param name="dataLength">The length of the data.</param>
-    /// <param name="acl">The ACL.</param>
     /// <param name="session">The caller's session if the znode is ephemeral or a container; otherwise null.</param>
     public bool TryCreate(string path, int dataLength, Acl[] acl, long? session)
     {

@@ -27,7 +27,6 @@ internal sealed class Identities
     private Permissions _granted;
 
     /// <summary>Creates the identities of a new connection.</summary>
-    /// <param name="rules">The server's access rules.</param>
     /// <param name="address">The client's IP address.</param>
     /// <param name="certificateSubject">The verified client certificate's subject in RFC 2253 format, or null.</param>
     public Identities(AccessRules rules, IPAddress address, string? certificateSubject = null)
@@ -70,7 +69,6 @@ internal sealed class Identities
     public Identity this[int index] => _list[index];
 
     /// <summary>Creates the identities of a client that authenticated with another server.</summary>
-    /// <param name="rules">The rules of this server.</param>
     /// <param name="proved">The identities that the other server reported, or null for the server's own requests.</param>
     public static Identities Proved(AccessRules rules, IReadOnlyList<AuthId>? proved)
     {

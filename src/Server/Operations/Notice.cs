@@ -14,6 +14,4 @@ internal enum NoticeKind
 }
 
 /// <summary>A warning for the operator, raised during validation. It is passed as data because the core has no logger.</summary>
-/// <param name="Kind">The kind of warning.</param>
-/// <param name="Text">The message.</param>
 internal readonly record struct Notice(NoticeKind Kind, string Text);

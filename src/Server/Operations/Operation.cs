@@ -64,7 +64,6 @@ internal abstract class WriteOperation(OpCode code, Standing standing = Standing
     /// <summary>Validates a request against the pending state, records its changes there, and returns the record to log.</summary>
     /// <param name="request">The request body.</param>
     /// <param name="pending">The tree with all proposed changes applied.</param>
-    /// <param name="caller">The sender of the request.</param>
     /// <returns>The change, or an <see cref="ErrorTransaction"/>.</returns>
     /// <exception cref="JuteFormatException">The request cannot be decoded. The pending state is unchanged.</exception>
     public abstract TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller);
@@ -86,8 +85,6 @@ internal abstract class ReadOperation(OpCode code) : Operation(code)
 
     /// <summary>Executes the request and writes the reply.</summary>
     /// <param name="request">The request body.</param>
-    /// <param name="state">Committed state.</param>
-    /// <param name="caller">The sender of the request.</param>
     /// <param name="reply">Receives the reply body, which is discarded if the result is an error.</param>
     /// <exception cref="JuteFormatException">The request cannot be decoded. The state is unchanged.</exception>
     public abstract ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply);

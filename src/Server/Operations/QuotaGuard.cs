@@ -11,13 +11,11 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce,
     private const long ReportInterval = 60_000;
 
     /// <summary>Whether a znode may be created.</summary>
-    /// <param name="path">The znode's path.</param>
     /// <param name="length">The data length in bytes.</param>
     /// <param name="now">The time of the transaction, in milliseconds.</param>
     public bool AllowsCreate(string path, int length, long now) => quotas.IsEmpty || Allows(path, length, 1, now);
 
     /// <summary>Whether the data of a znode may be replaced.</summary>
-    /// <param name="path">The znode's path.</param>
     /// <param name="znode">The znode, including pending changes.</param>
     /// <param name="length">The new data length in bytes.</param>
     /// <param name="now">The time of the transaction, in milliseconds.</param>

@@ -139,7 +139,6 @@ internal sealed class QuotaTable
     }
 
     /// <summary>Updates the usage after a znode's data is replaced.</summary>
-    /// <param name="path">The znode's path.</param>
     /// <param name="difference">The change in data length, in bytes.</param>
     public void DataSet(string path, int difference)
     {

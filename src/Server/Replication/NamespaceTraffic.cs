@@ -30,7 +30,6 @@ internal sealed class NamespaceTraffic
     public IReadOnlyDictionary<string, Usage> Namespaces => _usage;
 
     /// <summary>Counts a read if it succeeded and has a single path.</summary>
-    /// <param name="operation">The request's operation.</param>
     /// <param name="request">The request without its header.</param>
     /// <param name="replySize">The size of the reply, with its header.</param>
     public void AddRead(OpCode operation, ReadOnlySpan<byte> request, int replySize)

@@ -6,7 +6,6 @@ namespace Coordination.Server.Runtime;
 /// collector.
 /// </summary>
 /// <param name="endedConnections">Returns how many connections have closed since the start.</param>
-/// <param name="time">Schedules the checks.</param>
 internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider time)
 {
     /// <summary>Each connection leaves about 8 KiB, so fewer than this are not worth a full collection.</summary>

@@ -422,7 +422,6 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     /// <summary>Transfers leadership, and waits until this member serves clients again as a follower.</summary>
     /// <param name="successor">The new leader. Null selects the first follower that can take over without an election.</param>
     /// <param name="timeout">How long to wait.</param>
-    /// <param name="time">The clock for the timeout.</param>
     /// <returns>The outcome. It is empty after a timeout, if the server has stopped, or if it won the next election itself.</returns>
     public async Task<HandOverOutcome> HandOverAsync(long? successor, TimeSpan timeout, TimeProvider time)
     {

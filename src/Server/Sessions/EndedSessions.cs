@@ -14,7 +14,6 @@ internal sealed class EndedSessions(long memoryMilliseconds)
     public int Count => _ids.Count;
 
     /// <summary>Records that a session has ended.</summary>
-    /// <param name="id">The session.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public void Add(long id, long now)
     {
@@ -24,7 +23,6 @@ internal sealed class EndedSessions(long memoryMilliseconds)
     }
 
     /// <summary>Whether a session ended recently.</summary>
-    /// <param name="id">The session.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     public bool Contains(long id, long now)
     {

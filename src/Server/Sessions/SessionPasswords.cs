@@ -26,7 +26,6 @@ internal sealed class SessionPasswords
     private readonly byte[]? _secret;
 
     /// <summary>Creates passwords that are keyed with a secret.</summary>
-    /// <param name="secret">The secret.</param>
     /// <param name="keyedFrom">The first session opened with the secret. Older sessions may also use the Apache password that their clients
     /// got. 0 if no session is older.</param>
     public SessionPasswords(byte[] secret, long keyedFrom)

@@ -26,7 +26,6 @@ internal enum DiskCompletionKind
 }
 
 /// <summary>A completed disk operation. Completions must be reported to the consensus core in order.</summary>
-/// <param name="Kind">The operation.</param>
 /// <param name="Zxid">The last transaction that the operation covers.</param>
 /// <param name="AcceptedEpoch">The accepted epoch that was saved.</param>
 /// <param name="CurrentEpoch">The current epoch that was saved.</param>

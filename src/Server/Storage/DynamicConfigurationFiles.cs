@@ -89,7 +89,6 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// Saves a committed configuration in three steps: writes the dynamic file, points the static file to it, and deletes the proposal
     /// unless it is newer. After a crash between two steps, the older configuration and the proposal both still exist.
     /// </summary>
-    /// <param name="configuration">The committed configuration.</param>
     /// <param name="dropsClientPort">Whether the member's line has a client address, which the static file must then omit.</param>
     public void SaveCommitted(QuorumConfiguration configuration, bool dropsClientPort)
     {

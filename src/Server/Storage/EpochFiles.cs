@@ -46,8 +46,6 @@ internal sealed class EpochFiles
     /// <summary>
     /// Reads both files, creates them if a standalone server left none, and completes an update that a crash interrupted.
     /// </summary>
-    /// <param name="disk">The disk.</param>
-    /// <param name="directory">The snapshot directory.</param>
     /// <param name="last">The last transaction in the log.</param>
     /// <exception cref="DataDirectoryException">The files contradict each other or the log. Nothing was changed.</exception>
     public static EpochFiles Open(IDisk disk, string directory, Zxid last)

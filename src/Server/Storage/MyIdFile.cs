@@ -28,7 +28,6 @@ internal static class MyIdFile
     }
 
     /// <summary>Returns the ID from the options, or else from the file. If both specify one, they must agree.</summary>
-    /// <param name="disk">The disk.</param>
     /// <param name="dataDirectory">The directory that contains the file.</param>
     /// <param name="wanted">The ID from the options, or null.</param>
     /// <param name="extendedTypes">Whether TTL znodes are enabled, which limits the ID.</param>

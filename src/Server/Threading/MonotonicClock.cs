@@ -3,7 +3,6 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Threading;
 
 /// <summary>The server's only clock. It provides monotonic and wall-clock milliseconds.</summary>
-/// <param name="time">The time source.</param>
 /// <param name="isGiven">Whether a test advances the time manually.</param>
 internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
 {

@@ -60,7 +60,6 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         : new ZnodeData(_blocks[content.Block].Bytes, content.Offset + HeaderSize + content.NameSize, content.DataSize);
 
     /// <summary>Stores the name and data of a slot that has no content yet.</summary>
-    /// <param name="slot">The slot.</param>
     /// <param name="name">The last element of the path.</param>
     /// <param name="data">The data; copied.</param>
     /// <param name="hasData">False for null data, which differs from empty data.</param>
@@ -75,7 +74,6 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     }
 
     /// <summary>Replaces the data in the content of a slot.</summary>
-    /// <param name="slot">The slot.</param>
     /// <param name="data">The data; copied.</param>
     /// <param name="hasData">False for null data, which differs from empty data.</param>
     public void Replace(int slot, ReadOnlySpan<byte> data, bool hasData)

@@ -79,10 +79,8 @@ internal sealed class DataTree
     /// <summary>Creates a znode.</summary>
     /// <param name="path">The final path.</param>
     /// <param name="data">The data; copied.</param>
-    /// <param name="acl">The ACL.</param>
     /// <param name="owner">See <see cref="ZnodeOwner"/>.</param>
     /// <param name="parentCversion">The parent's stored cversion after the create, or -1 to increment it.</param>
-    /// <param name="zxid">The transaction.</param>
     /// <param name="time">The transaction's time.</param>
     /// <param name="znode">The new znode, or the existing one.</param>
     /// <returns>Ok, NoNode if the parent is missing, or NodeExists, in which case the existing znode's ACL is replaced.</returns>
@@ -117,9 +115,6 @@ internal sealed class DataTree
     }
 
     /// <summary>Deletes a znode. The parent's pzxid advances even if the znode does not exist.</summary>
-    /// <param name="path">The path.</param>
-    /// <param name="zxid">The transaction.</param>
-    /// <param name="parent">The parent znode.</param>
     /// <returns>Whether the znode existed.</returns>
     public bool Delete(string path, Zxid zxid, out Znode parent)
     {

@@ -1,7 +1,6 @@
 namespace Coordination.Server.Tree;
 
 /// <summary>The tree digest after one transaction.</summary>
-/// <param name="Zxid">The transaction.</param>
 /// <param name="Digest">The digest as a signed number, as Apache reports it.</param>
 internal readonly record struct DigestEntry(long Zxid, long Digest);
 

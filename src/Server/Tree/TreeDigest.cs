@@ -26,7 +26,6 @@ internal static class TreeDigest
 
     /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded.</summary>
     /// <param name="path">The full path, empty for the root.</param>
-    /// <param name="data">The data.</param>
     /// <param name="stat">The stored stat.</param>
     [SkipLocalsInit]
     public static uint OfZnode(string path, ReadOnlySpan<byte> data, in PersistedStat stat)
@@ -42,7 +41,6 @@ internal static class TreeDigest
 
     /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded.</summary>
     /// <param name="path">The full path in UTF-8, empty for the root.</param>
-    /// <param name="data">The data.</param>
     /// <param name="stat">The stored stat.</param>
     [SkipLocalsInit]
     public static uint OfZnode(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, in PersistedStat stat)

@@ -3,7 +3,6 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tree;
 
 /// <summary>A session as snapshots hold it.</summary>
-/// <param name="Id">The session.</param>
 /// <param name="TimeoutMilliseconds">The timeout it was created with.</param>
 internal readonly record struct PersistedSession(long Id, int TimeoutMilliseconds);
 
@@ -31,7 +30,6 @@ internal sealed class TreeSnapshot
     private Stage _stage;
 
     /// <summary>Starts a snapshot.</summary>
-    /// <param name="tree">The tree.</param>
     /// <param name="store">The tree's znodes, none of which has this snapshot number yet.</param>
     /// <param name="number">The snapshot number, which marks znodes that no longer need to be written.</param>
     /// <param name="zxid">The last transaction that the snapshot includes.</param>

@@ -50,7 +50,6 @@ internal sealed class WatchedPaths
 
     /// <summary>Extends a path's hash by one name, so that one pass over a path hashes all of its ancestors.</summary>
     /// <param name="above">The hash of the parent path, or 0 for a top-level name.</param>
-    /// <param name="name">The name.</param>
     public static uint HashBelow(uint above, ReadOnlySpan<char> name) => SlabHash.Of((int)above, name);
 
     /// <summary>Returns the slot of a path with a precomputed hash, or 0 if it is not watched.</summary>

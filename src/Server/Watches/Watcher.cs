@@ -28,7 +28,6 @@ internal abstract class Watcher
 
     /// <summary>Sends one event.</summary>
     /// <param name="type">What happened.</param>
-    /// <param name="path">The znode.</param>
     /// <param name="zxid">The transaction; -1 for events of re-established watches.</param>
     public abstract void Notify(WatchEventType type, string path, long zxid);
 

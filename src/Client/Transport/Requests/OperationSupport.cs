@@ -69,7 +69,6 @@ internal sealed class OperationSupport
     }
 
     /// <summary>An operation that may have caused the server to close the connection.</summary>
-    /// <param name="Operation">The operation.</param>
     /// <param name="Closes">How many connections have ended while it was in flight.</param>
     /// <param name="IsNewlyMissing">Whether this is the first time that the operation is assumed to be unsupported.</param>
     internal readonly record struct Suspicion(OpCode Operation, int Closes, bool IsNewlyMissing);

@@ -21,7 +21,6 @@ internal sealed class SaslAuthenticator(SaslOptions options, TimeSpan ticketTime
     public TimeSpan TicketTimeout => ticketTimeout;
 
     /// <summary>Computes the first token, without sending it.</summary>
-    /// <param name="connection">The connection.</param>
     /// <param name="onStep">Receives the result of each step under the I/O lock, until <see cref="Stop"/> is called.</param>
     public void Start(ServerConnection connection, Action<SaslStep> onStep)
     {

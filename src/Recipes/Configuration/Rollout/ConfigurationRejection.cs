@@ -30,7 +30,6 @@ internal static class ConfigurationRejection
     }
 
     /// <summary>Describes why options are invalid.</summary>
-    /// <param name="options">The name of the options.</param>
     /// <param name="error">The error of binding or validation.</param>
     /// <param name="fixedMessages">The failure messages that were registered before any value was known.</param>
     public static string OfOptions(string options, Exception error, IEnumerable<string> fixedMessages) => error switch

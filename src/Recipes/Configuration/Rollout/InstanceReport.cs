@@ -6,9 +6,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>The data of an instance's ephemeral znode.</summary>
-/// <param name="Application">The application's name.</param>
-/// <param name="Host">The machine's name.</param>
-/// <param name="ProcessId">The process id.</param>
 /// <param name="Layout">The layout that the source reads.</param>
 /// <param name="Zxids">
 /// For each subtree that the source reads, by its path relative to the root: the <see cref="ZxidOf"/> of its newest znode, or 0 if the

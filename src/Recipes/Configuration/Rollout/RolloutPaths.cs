@@ -19,12 +19,10 @@ internal static class RolloutPaths
 
     /// <summary>Returns the directory that this client uses for a root, such as <c>/:config-status/%2Fconfig</c>.</summary>
     /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
-    /// <param name="root">The configuration root.</param>
     public static ZnodePath Of(string area, ZnodePath root) => Under(ZnodePath.Root, area, root);
 
     /// <summary>Lists the directories of all clients whose chroot is the root or one of its ancestors. This client's own is last.</summary>
     /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
-    /// <param name="root">The configuration root.</param>
     public static IEnumerable<ZnodePath> AllOf(string area, ZnodePath root)
     {
         for (ZnodePath chroot = root; !chroot.IsRoot; chroot = chroot.Parent)

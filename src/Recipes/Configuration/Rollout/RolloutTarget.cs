@@ -4,8 +4,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>The state that instances must reach. Each subtree is read once, when the first report names it.</summary>
-/// <param name="client">The client.</param>
-/// <param name="root">The configuration root.</param>
 /// <param name="layout">The layout of the write, or null if it is not known.</param>
 internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, ConfigurationLayout? layout)
 {
@@ -13,7 +11,6 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
     private readonly Dictionary<string, long?> _zxids = new(StringComparer.Ordinal);
 
     /// <summary>Compares a report with the target.</summary>
-    /// <param name="report">The report.</param>
     /// <param name="writtenAt">The zxid that last wrote the report.</param>
     /// <param name="cancellationToken">Cancels the read of a subtree.</param>
     /// <returns>The state, its reason, and whether waiting can change an unknown state.</returns>

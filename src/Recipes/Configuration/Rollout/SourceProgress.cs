@@ -4,9 +4,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Records which state of the znodes a source has processed, and with what result.</summary>
-/// <param name="root">The configuration root.</param>
 /// <param name="subtrees">The subtrees that the source reads.</param>
-/// <param name="layout">The source's layout.</param>
 internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, ConfigurationLayout layout)
 {
     private readonly Lock _gate = new();
@@ -46,7 +44,6 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
             (_hasResult, _rejection, _readFailed) = (true, reason, readFailed);
     }
 
-    /// <param name="application">The application's name.</param>
     /// <param name="otherRejection">Why the application does not use values that the source accepted, or null.</param>
     /// <returns>Null if the source has not reached a server yet.</returns>
     public InstanceReport? ToReport(string application, string? otherRejection)

@@ -5,9 +5,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Keeps the ephemeral report of one source up to date. A failure never affects the source.</summary>
-/// <param name="client">The client.</param>
-/// <param name="source">The source.</param>
-/// <param name="log">The source's log.</param>
 /// <param name="describe">Returns the current report, or null if there is nothing to report.</param>
 internal sealed class StatusReporter(
     ICoordinationClient client, CoordinationConfigurationSource source, ConfigurationLog log, Func<InstanceReport?> describe) : IDisposable

@@ -32,11 +32,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
     /// <summary>Returns the operations that record a change.</summary>
     /// <param name="current">The state that the change follows.</param>
-    /// <param name="commit">The change.</param>
-    /// <param name="author">Its author.</param>
-    /// <param name="message">The author's message.</param>
     /// <param name="rootAcl">The ACL of the configuration root, or null for the client's default.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<PendingRevision> PrepareAsync(
         StoredConfiguration current,
         ConfigurationCommit commit,
@@ -127,7 +123,6 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
     /// <summary>Returns the content that undoes changes.</summary>
     /// <param name="head">The directory.</param>
     /// <param name="changes">The numbers of recorded changes, newest first.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<Dictionary<ZnodePath, ZnodeContent>> ReadReplacedAsync(
         HistoryHead head, IEnumerable<long> changes, CancellationToken cancellationToken)
     {

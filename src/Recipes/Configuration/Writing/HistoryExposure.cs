@@ -13,7 +13,6 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
     private const int MaxInFlight = 256;
 
     /// <param name="replaced">The znodes of a change that was just committed. Those that it deleted are compared by their last ACL.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>A message for the operator, or null if no old value was exposed.</returns>
     public async Task<string?> PurgeAsync(IReadOnlyDictionary<ZnodePath, ZnodeContent>? replaced, CancellationToken cancellationToken)
     {

@@ -16,14 +16,11 @@ internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount,
 /// <summary>The data of a revision's znode. The old values are in its children, one child for each ACL.</summary>
 /// <param name="Id">Identifies the transaction after a lost reply.</param>
 /// <param name="FollowsGap">Whether the previous revision number represents a gap: writes that the history does not record.</param>
-/// <param name="Author">The author.</param>
-/// <param name="Message">The author's message.</param>
 /// <param name="Keys">The first keys that changed.</param>
 /// <param name="KeyCount">The number of keys that changed.</param>
 internal sealed record HistoryEntry(Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount);
 
 /// <summary>A history's directory as it was read.</summary>
-/// <param name="Path">The directory.</param>
 /// <param name="Stat">Its metadata, or null if it does not exist or cannot be read.</param>
 /// <param name="State">Its data, or null before the first revision.</param>
 /// <param name="Problem">Why the history cannot be used, or null.</param>

@@ -5,7 +5,6 @@ namespace Coordination.Recipes;
 
 /// <summary>One operation of a transaction.</summary>
 /// <param name="Type">A create, set, delete or check.</param>
-/// <param name="Path">The znode.</param>
 /// <param name="Data">The data of a create or set.</param>
 /// <param name="Version">The version that an existing znode must have.</param>
 /// <param name="Acl">The ACL of a create, or null for the client's default.</param>

@@ -10,7 +10,6 @@ internal sealed record Candidate(ServiceInstance Instance, CandidateLoad Load)
 }
 
 /// <summary>The load and failure state of an instance in this process. Any thread can access it.</summary>
-/// <param name="id">The instance's id.</param>
 /// <param name="set">The candidates of the same picker.</param>
 internal sealed class CandidateLoad(string id, CandidateSet set)
 {
@@ -31,7 +30,6 @@ internal sealed class CandidateLoad(string id, CandidateSet set)
 
     /// <summary>Excludes the instance from picks for a time, starting now.</summary>
     /// <param name="length">The duration, or zero to include the instance again.</param>
-    /// <param name="time">The picker's clock.</param>
     public void LeaveOut(TimeSpan length, TimeProvider time)
     {
         long until = long.CreateSaturating(time.GetTimestamp() + ((Int128)length.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond));

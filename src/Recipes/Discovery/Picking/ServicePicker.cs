@@ -24,7 +24,6 @@ internal sealed class ServicePicker : IServicePicker
     /// <summary>Starts watching a service.</summary>
     /// <param name="snapshots">The lists of instances.</param>
     /// <param name="options">The strategy and its settings.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="probe">A read that throws <see cref="ConnectionUnavailableException"/> during an outage.</param>
     /// <param name="accepts">An additional condition for an instance.</param>
     public ServicePicker(

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>One wait of a contender for another client's contender to leave. It ends with the contender's session.</summary>
-/// <param name="client">The client.</param>
 /// <param name="path">The parent of the contenders.</param>
 /// <param name="look">The contender's position.</param>
 /// <param name="reader">Tracks which children are nested locks.</param>

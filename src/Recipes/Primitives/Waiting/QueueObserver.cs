@@ -62,8 +62,6 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     }
 
     /// <summary>Finds a contender in a listing.</summary>
-    /// <param name="children">The listing.</param>
-    /// <param name="contender">The contender.</param>
     /// <param name="reader">Tracks which children are nested locks.</param>
     /// <param name="stamp">The result of <see cref="LocalQueue.BeginListing"/> if other waiters can use the listing; otherwise 0.</param>
     public QueueLook Read(ZnodeChildren children, Contender contender, ContenderReader reader, long stamp = 0)

@@ -12,7 +12,6 @@ internal static class ConnectionCommands
 {
     /// <summary>One line per connection, then an empty line.</summary>
     /// <param name="asking">The connection that sent the command.</param>
-    /// <param name="traffic">All connections.</param>
     /// <param name="brief">Whether to leave out the details of the session.</param>
     public static IEnumerable<string> Write(ConnectedClient asking, ClientTraffic traffic, bool brief)
     {

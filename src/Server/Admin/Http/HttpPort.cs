@@ -53,7 +53,6 @@ internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
     public IPEndPoint Endpoint => _listener!.IPEndPoint!;
 
     /// <param name="setting">The key to name if the port cannot be opened.</param>
-    /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="IOException">The port cannot be opened.</exception>
     public async Task StartAsync(string setting, CancellationToken cancellationToken)
     {

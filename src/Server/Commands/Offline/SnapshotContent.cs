@@ -6,7 +6,6 @@ namespace Coordination.Server.Commands;
 
 /// <summary>A znode in a snapshot.</summary>
 /// <param name="Path">The path, which is empty for the root.</param>
-/// <param name="Data">The data.</param>
 /// <param name="AclId">The key of its ACL in the snapshot's table, or -1 for the open ACL.</param>
 /// <param name="Stat">The stored stat.</param>
 internal readonly record struct SnapshotZnode(string Path, byte[]? Data, long AclId, PersistedStat Stat);

@@ -1,10 +1,8 @@
 namespace Coordination.Server.Configuration;
 
 /// <summary>One login module in a section of a JAAS file. Its option values can be passwords, so never put them in a message.</summary>
-/// <param name="section">The name of the section.</param>
 /// <param name="name">The module's Java class name.</param>
 /// <param name="where">The file and line, for messages.</param>
-/// <param name="options">The module's options.</param>
 internal sealed class JaasLoginModule(string section, string name, string where, Dictionary<string, string> options)
 {
     private const string DigestModule = "org.apache.zookeeper.server.auth.DigestLoginModule";

@@ -33,7 +33,6 @@ internal sealed partial class JavaPattern
         !text.Any(static character => char.IsSurrogate(character) || character is '\n' or '\r' or '\u0085' or '\u2028' or '\u2029');
 
     /// <summary>Compiles a pattern.</summary>
-    /// <param name="pattern">The Java pattern.</param>
     /// <param name="isWhole">Whether it must match the whole text.</param>
     /// <exception cref="FormatException">The pattern is invalid or unsupported.</exception>
     public static Regex Compile(string pattern, bool isWhole)

@@ -18,9 +18,7 @@ internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRul
     private static readonly Lock KeyTableGate = new();
 
     /// <summary>Checks the Kerberos settings and creates the mechanism.</summary>
-    /// <param name="options">The settings.</param>
     /// <param name="module">The Kerberos login module of the JAAS file, if there is one.</param>
-    /// <param name="warn">Receives warnings.</param>
     /// <exception cref="ServerConfigurationException">The server could not authenticate any client with these settings.</exception>
     public static KerberosAcceptor Create(ServerKerberosOptions options, JaasLoginModule? module, Action<string> warn)
     {

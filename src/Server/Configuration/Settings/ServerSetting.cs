@@ -47,7 +47,6 @@ internal sealed record ServerSetting
 }
 
 /// <summary>Related settings, which share a heading in the documentation.</summary>
-/// <param name="Title">The heading.</param>
 /// <param name="Settings">The settings, in the order of the documentation.</param>
 internal sealed record SettingGroup(string Title, IReadOnlyList<ServerSetting> Settings)
 {

@@ -3,7 +3,6 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Election;
 
 /// <summary>A received vote.</summary>
-/// <param name="Vote">The vote.</param>
 /// <param name="State">The sender's state.</param>
 /// <param name="Version">The format of the notification. Apache before 3.4.6 sends 0.</param>
 internal readonly record struct CastVote(Vote Vote, PeerState State, int Version)

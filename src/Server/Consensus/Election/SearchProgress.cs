@@ -4,7 +4,6 @@ namespace Coordination.Server.Consensus.Election;
 /// Decides when this server withdraws its candidacy so that another member can win: after it has won and failed to establish itself, and
 /// while it cannot hear a quorum. A withdrawn server still votes, but only for a history that is at least as new as its own.
 /// </summary>
-/// <param name="myId">This server's id.</param>
 /// <param name="timeout">See <see cref="ElectionOptions.Timeout"/>.</param>
 internal sealed class SearchProgress(long myId, int timeout)
 {

@@ -6,7 +6,6 @@ namespace Coordination.Server.Consensus.Election;
 /// <param name="Leader">The candidate's id, or <see cref="Nobody"/>.</param>
 /// <param name="Zxid">The end of the candidate's history.</param>
 /// <param name="PeerEpoch">The candidate's current epoch, and later the epoch that it leads.</param>
-/// <param name="Round">The election round.</param>
 internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, long Round)
 {
     /// <summary>The candidate of a server that cannot lead, such as an observer.</summary>

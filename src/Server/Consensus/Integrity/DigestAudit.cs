@@ -8,7 +8,6 @@ namespace Coordination.Server.Consensus.Integrity;
 /// resynchronize. Without a quorum for one digest, no member does. A copy only repeats its source, so it counts in no such quorum.
 /// </summary>
 /// <param name="peer">The leader.</param>
-/// <param name="learners">Its learners.</param>
 internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
 {
     private readonly SortedDictionary<long, (LearnerProgress? Learner, ulong Digest)> _answers = [];

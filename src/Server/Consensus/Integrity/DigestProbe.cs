@@ -39,7 +39,6 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     }
 
     /// <summary>Asks for the digest at a zxid that the tree has not passed.</summary>
-    /// <param name="zxid">The zxid.</param>
     /// <param name="leader">Where to send the answer; null if this member leads.</param>
     public void Ask(Zxid zxid, PeerLink? leader)
     {

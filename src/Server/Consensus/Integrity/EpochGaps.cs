@@ -45,7 +45,6 @@ internal sealed class EpochGaps
 
     /// <summary>Adds the start of an epoch.</summary>
     /// <param name="after">The last transaction before the epoch.</param>
-    /// <param name="epoch">The epoch.</param>
     /// <param name="time">The time in the epoch's first transaction. It tells two epochs with the same number apart.</param>
     public EpochGaps With(Zxid after, int epoch, long time = 0) => new(_gaps.Prepend(new Gap(after, epoch, unchecked((int)time))));
 

@@ -7,7 +7,6 @@ namespace Coordination.Server.Consensus.Leading;
 /// <param name="SyncedObservers">Synchronized observers.</param>
 /// <param name="PendingSyncs"><c>sync</c> requests that wait for a quorum.</param>
 /// <param name="EstablishedAt">When the leader was established, in monotonic milliseconds.</param>
-/// <param name="Proposals">The sizes of its proposals.</param>
 internal readonly record struct LeaderStatistics(
     int Learners, int SyncedVoters, int SyncedOthers, int SyncedObservers, int PendingSyncs, long EstablishedAt, ProposalSizes Proposals);
 

@@ -32,7 +32,6 @@ internal readonly record struct HistoryBounds(Zxid Base, Zxid Target, Zxid Last)
 internal readonly record struct LocatedHistory(Zxid? Start);
 
 /// <summary>The plan for synchronizing one learner.</summary>
-/// <param name="Method">The method.</param>
 /// <param name="From">The zxid after which entries are sent. With TRUNC it is also the truncation point.</param>
 /// <param name="NeedsEmptyEntry">
 /// Whether an empty entry must be proposed first. An Apache learner's old files would restore discarded transactions at a restart, unless

@@ -6,7 +6,6 @@ namespace Coordination.Server.Consensus.Liveness;
 /// Detects a silent leader on a learner. The second half of the timeout is counted in separate checks. If this server pauses, it misses
 /// only one check, and it reads its sockets before the next one.
 /// </summary>
-/// <param name="leader">The leader's id.</param>
 /// <param name="timeout">The heartbeat timeout in milliseconds, or 0 if the leader sends no heartbeats.</param>
 internal sealed class LeaderWatch(long leader, int timeout)
 {
@@ -43,7 +42,6 @@ internal sealed class LeaderWatch(long leader, int timeout)
     }
 
     /// <summary>Handles a notification from the leader.</summary>
-    /// <param name="notification">The notification.</param>
     /// <param name="round">The round in which the leader was elected.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     /// <returns>False if the leader has voted for another server or has started another election.</returns>

@@ -4,7 +4,6 @@ namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>Tracks the configurations that a learner receives from one leader, and decides which are in force.</summary>
 /// <param name="peer">The learner.</param>
-/// <param name="leader">The leader.</param>
 internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
 {
     private QuorumConfiguration? _announced;

@@ -20,7 +20,6 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
     private Task _end = Task.CompletedTask;
 
     /// <summary>Connects to the server and starts forwarding.</summary>
-    /// <param name="target">The server.</param>
     /// <param name="ended">Called when both sides are closed.</param>
     public void Start(IPEndPoint target, Action ended) => _end = Task.Run(async () =>
     {
@@ -58,7 +57,6 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
     }
 
     /// <param name="from">The source socket.</param>
-    /// <param name="to">The destination socket.</param>
     /// <param name="passes">Inspects each frame. False closes the connection instead of forwarding the frame.</param>
     private async Task CarryAsync(Socket from, Socket to, Func<ReadOnlySpan<byte>, bool> passes)
     {

@@ -17,8 +17,6 @@ internal sealed class LinkPort : IDisposable
     private bool _isDisposed;
 
     /// <summary>Listens on a free port.</summary>
-    /// <param name="target">The server.</param>
-    /// <param name="faults">The link's faults.</param>
     public LinkPort(IPEndPoint target, LinkFaults faults)
     {
         _target = target;

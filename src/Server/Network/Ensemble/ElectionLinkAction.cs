@@ -28,7 +28,6 @@ internal enum ElectionLinkActionKind
 }
 
 /// <summary>An action for the election transport.</summary>
-/// <param name="Kind">The action.</param>
 /// <param name="Server">The peer's id.</param>
 /// <param name="Number">The connection's number, or for <see cref="ElectionLinkActionKind.LookAgain"/> the delay in milliseconds.</param>
 /// <param name="Addresses">Addresses to try before the configured ones.</param>

@@ -8,7 +8,6 @@ internal interface ILearnerEvents : IConnectionEvents
 
     /// <summary>The connection to the leader is established. No packet was exchanged yet.</summary>
     /// <param name="attempt">The result of <see cref="LearnerTransport.Connect"/>.</param>
-    /// <param name="connection">The connection.</param>
     void LeaderReached(long attempt, ClientConnection connection);
 
     /// <summary>All tries to connect to the leader have failed.</summary>

@@ -24,7 +24,6 @@ internal sealed class LearnerTransport : IAsyncDisposable
 
     /// <param name="thread">The polling thread, or null.</param>
     /// <param name="events">Receives the connections and their notifications.</param>
-    /// <param name="options">The settings.</param>
     public LearnerTransport(PollingThread? thread, ILearnerEvents events, LearnerTransportOptions options)
     {
         _events = events;
@@ -47,7 +46,6 @@ internal sealed class LearnerTransport : IAsyncDisposable
     }
 
     /// <summary>Binds a port and starts accepting, unless an earlier call covers the address.</summary>
-    /// <param name="endpoint">The address.</param>
     /// <param name="isForObservers">True for the observer master port, false for the quorum port.</param>
     /// <returns>The bound address.</returns>
     /// <exception cref="IOException">The port cannot be bound.</exception>

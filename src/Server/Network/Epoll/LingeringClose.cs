@@ -4,7 +4,6 @@ namespace Coordination.Server.Network;
 /// Closes sockets gracefully by discarding their input until the peer closes too. Closing a socket with unread input resets the connection,
 /// and the peer would lose the last bytes sent to it, such as a reply or the last commits. Used only on the polling thread.
 /// </summary>
-/// <param name="thread">The polling thread.</param>
 /// <param name="timeout">Milliseconds for the peer to close its side.</param>
 internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
 {

@@ -5,7 +5,6 @@ namespace Coordination.Server.Network;
 
 /// <summary>A connection of the <see cref="PollingTransport"/>. Used only on the polling thread.</summary>
 /// <param name="descriptor">A socket that epoll watches in edge-triggered mode.</param>
-/// <param name="remoteAddress">The peer's address.</param>
 /// <param name="events">Receives readiness notifications.</param>
 /// <param name="lingering">Takes over the socket on a graceful close.</param>
 /// <param name="closing">Runs when the connection ends, before its descriptor number can be reused.</param>

@@ -21,8 +21,6 @@ internal interface IPeerSecurity
     Task<Stream> AcceptAsync(Socket socket, CancellationToken cancellationToken);
 
     /// <summary>Authenticates a connection to a leader or an observer master.</summary>
-    /// <param name="socket">The connected socket.</param>
     /// <param name="server">The id of the server that the caller expects at the other end.</param>
-    /// <param name="cancellationToken">Cancels the handshake.</param>
     Task<Stream> ConnectAsync(Socket socket, long server, CancellationToken cancellationToken);
 }

@@ -33,7 +33,6 @@ internal sealed class StreamConnection : ClientConnection
 
     /// <param name="socket">The socket under the stream.</param>
     /// <param name="secured">The stream. It must support one pending read and one pending write, including reads of zero bytes.</param>
-    /// <param name="remoteAddress">The peer's address.</param>
     /// <param name="events">Receives readiness notifications.</param>
     public StreamConnection(Socket socket, SecuredStream secured, IPEndPoint remoteAddress, IConnectionEvents events)
         : base(remoteAddress)

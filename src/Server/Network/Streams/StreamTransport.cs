@@ -81,8 +81,6 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     });
 
     /// <summary>Takes ownership of a socket that exceeds the connection limit, and serves it only if it sends a four-letter command.</summary>
-    /// <param name="socket">The accepted socket.</param>
-    /// <param name="remote">The peer's address.</param>
     /// <param name="slots">Bounds the number of such sockets. A new one evicts the oldest, so silent peers cannot block a probe.</param>
     public void ServeProbe(Socket socket, IPEndPoint remote, HandshakeSlots slots)
     {

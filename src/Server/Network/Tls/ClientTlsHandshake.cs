@@ -9,11 +9,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Network;
 
 /// <summary>The server side of the TLS handshake with clients. Handshakes are limited in duration and in number.</summary>
-/// <param name="options">The TLS settings.</param>
 /// <param name="certificates">The current certificates.</param>
 /// <param name="slots">The handshakes in progress on all client ports.</param>
 /// <param name="events">Receives the reason for each failed handshake.</param>
-/// <param name="time">The clock for the timeouts.</param>
 internal sealed class ClientTlsHandshake(
     ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events, TimeProvider time)
 {

@@ -5,7 +5,6 @@ namespace Coordination.Server.Network;
 /// new connection evicts the oldest one, so peers that start and then stay silent cannot block others.
 /// </summary>
 /// <param name="limit">The number of slots.</param>
-/// <param name="time">The clock.</param>
 internal sealed class HandshakeSlots(int limit, TimeProvider time)
 {
     private readonly Lock _gate = new();

@@ -26,7 +26,6 @@ internal sealed class TlsCertificates : IAsyncDisposable
     /// <summary>Loads the certificates.</summary>
     /// <param name="options">The files.</param>
     /// <param name="log">Receives the result of each reload.</param>
-    /// <param name="time">Times the polling.</param>
     /// <param name="calendar">Decides validity. The default is the system clock, which peers use even if the server's clock is manual.</param>
     /// <exception cref="ServerConfigurationException">A file cannot be used.</exception>
     public TlsCertificates(ServerTlsOptions options, ServerLog log, TimeProvider time, TimeProvider? calendar = null)

@@ -4,9 +4,6 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Replication;
 
 /// <summary>A request that took long to answer.</summary>
-/// <param name="Link">Its connection.</param>
-/// <param name="SessionId">Its session.</param>
-/// <param name="Operation">Its operation.</param>
 /// <param name="Path">Its path, as the client sent it; null if it has none or was a failed write.</param>
 /// <param name="Milliseconds">The time from its arrival to its response.</param>
 internal readonly record struct SlowRequest(ClientLink Link, long SessionId, OpCode Operation, string? Path, long Milliseconds)

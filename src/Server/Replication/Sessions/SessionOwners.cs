@@ -56,10 +56,8 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     }
 
     /// <summary>Checks that a session may write through a server.</summary>
-    /// <param name="id">The session.</param>
     /// <param name="sid">The server that received the write.</param>
     /// <param name="asOf">The zxid that accompanied the write; see <see cref="AsOf"/>.</param>
-    /// <param name="operation">The write.</param>
     /// <returns>The error for the write; <see cref="ErrorCode.Ok"/> if it may proceed.</returns>
     public ErrorCode Check(long id, long sid, Zxid asOf, WriteOperation operation)
     {

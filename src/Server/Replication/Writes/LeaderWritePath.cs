@@ -17,7 +17,6 @@ internal sealed class LeaderWritePath(
     }
 
     /// <summary>Proposes a write. One that fails validation becomes an error transaction.</summary>
-    /// <param name="write">The write.</param>
     /// <param name="reader">Positioned at its record.</param>
     /// <param name="isInFlight">Whether the client's queue already counts it as in flight, so that it needs a transaction.</param>
     /// <returns>False if the write is malformed and takes no zxid.</returns>

@@ -33,9 +33,7 @@ internal sealed class LearnerRelay
     public int Count => _callers.Count;
 
     /// <summary>Returns the caller of a forwarded request.</summary>
-    /// <param name="session">The session.</param>
     /// <param name="identities">The serialized identities.</param>
-    /// <param name="rules">The server's access rules.</param>
     /// <param name="isKept">Whether the caller may be cached, which requires that the leader will see its session end.</param>
     /// <exception cref="JuteFormatException">The identities are malformed.</exception>
     public LearnerCaller CallerOf(long session, ReadOnlySpan<byte> identities, AccessRules rules, bool isKept)

@@ -5,7 +5,6 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Replication;
 
 /// <summary>A transaction that is not applied yet, and the request that caused it.</summary>
-/// <param name="Transaction">The transaction.</param>
 /// <param name="Operation">The requested operation, which determines the form of the response.</param>
 /// <param name="Link">The connection that waits for the response; null if no client of this server does.</param>
 /// <param name="Xid">The client's request number.</param>

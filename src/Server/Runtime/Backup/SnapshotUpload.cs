@@ -8,7 +8,6 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>Receives a snapshot into a temporary file, validates it and loads it. It changes no data of the server.</summary>
-/// <param name="disk">The disk.</param>
 /// <param name="storage">The data directory.</param>
 /// <param name="reserveBytes">The setting for the disk reserve, which an upload must not use.</param>
 /// <param name="memory">The tree's memory limit and its reserve.</param>

@@ -36,7 +36,6 @@ internal sealed partial class ClientTraffic
     private readonly FourLetterResponder _responder;
     private long _lastId;
 
-    /// <param name="replica">Receives the requests.</param>
     /// <param name="dependencies">The limits, the log and the metrics.</param>
     /// <param name="post">Posts an input for a later iteration.</param>
     /// <param name="postBriefly">Posts an input from a thread that must not keep running the loop.</param>

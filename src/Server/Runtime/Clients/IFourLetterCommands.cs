@@ -16,10 +16,8 @@ internal interface IFourLetterCommands
     object CollectStatistics();
 
     /// <summary>Returns the answer in pieces, which the event loop enumerates over several iterations.</summary>
-    /// <param name="word">The command.</param>
     /// <param name="argument">The eight bytes after the command, or 0 if it has no argument.</param>
     /// <param name="client">The connection that sent the command.</param>
-    /// <param name="traffic">All client connections.</param>
     /// <param name="statistics">The result of <see cref="CollectStatistics"/>, or null if the command does not need it.</param>
     IEnumerable<string> Answer(int word, long argument, ConnectedClient client, ClientTraffic traffic, object? statistics);
 }

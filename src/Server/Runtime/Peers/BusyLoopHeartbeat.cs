@@ -11,7 +11,6 @@ internal sealed class BusyLoopHeartbeat : IDisposable
     private volatile bool _isProbePending;
 
     /// <param name="interval">The time between two heartbeats.</param>
-    /// <param name="loop">The event loop.</param>
     /// <param name="send">Sends the heartbeats. Must not block.</param>
     public BusyLoopHeartbeat(TimeSpan interval, ReplicaLoop loop, Action send)
     {

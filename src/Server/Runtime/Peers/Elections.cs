@@ -23,8 +23,6 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
     }
 
     /// <summary>Connects the election transport to the event loop, which need not be running yet.</summary>
-    /// <param name="loop">The event loop.</param>
-    /// <param name="committed">The committed member list.</param>
     /// <param name="lastSeen">A newer list that is not known to be committed, or null.</param>
     public void Attach(ReplicaLoop loop, QuorumConfiguration committed, QuorumConfiguration? lastSeen)
     {
@@ -47,7 +45,6 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
     });
 
     /// <summary>Starts sending heartbeats whenever the event loop is too busy to send them.</summary>
-    /// <param name="loop">The event loop.</param>
     /// <param name="timeout">The heartbeat timeout in milliseconds, or 0 for no heartbeats.</param>
     public void StartHeartbeats(ReplicaLoop loop, int timeout)
     {

@@ -33,7 +33,6 @@ internal sealed class HistoryTransfer : IPeerTransfer
     /// <param name="after">The zxid before the first entry.</param>
     /// <param name="upTo">The zxid of the last entry.</param>
     /// <param name="more">Runs on the reading thread when a buffer is ready.</param>
-    /// <param name="log">The server log.</param>
     public HistoryTransfer(IMemberStore store, Zxid after, Zxid upTo, Action more, ServerLog log)
     {
         _store = store;

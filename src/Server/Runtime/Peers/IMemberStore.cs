@@ -47,7 +47,6 @@ internal interface IMemberStore
 }
 
 /// <summary>Receives a log entry.</summary>
-/// <param name="zxid">The entry's zxid.</param>
 /// <param name="entry">The serialized entry. It is valid only during the call.</param>
 /// <returns>False to stop reading.</returns>
 internal delegate bool HistoryVisitor(Zxid zxid, ReadOnlySpan<byte> entry);

@@ -7,8 +7,6 @@ using Coordination.Server.Network.Ensemble;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>Turns the notifications of the quorum connections into inputs of the event loop.</summary>
-/// <param name="post">Posts an input.</param>
-/// <param name="log">The server log.</param>
 internal sealed class LearnerInputs(Action<LoopInput> post, ServerLog log) : ILearnerEvents
 {
     /// <inheritdoc/>

@@ -13,7 +13,6 @@ namespace Coordination.Server.Runtime.Peers;
 /// and the disk work in parallel. It never calls the core while it executes the outbox: results become inputs of the next iteration. Runs
 /// only on the event loop.
 /// </summary>
-/// <param name="parts">The dependencies.</param>
 internal sealed class PeerIO(PeerIODependencies parts)
 {
     private readonly List<LogOrder> _orders = [];

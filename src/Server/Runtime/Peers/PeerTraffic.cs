@@ -9,7 +9,6 @@ namespace Coordination.Server.Runtime.Peers;
 /// Moves packets between the consensus core and the connections to other members. It sends once per link and loop iteration. No link can
 /// delay another, because none blocks and each backlog is bounded. Runs only on the event loop.
 /// </summary>
-/// <param name="parts">The dependencies.</param>
 internal sealed class PeerTraffic(PeerIODependencies parts)
 {
     private const int ReadsInARow = 16;

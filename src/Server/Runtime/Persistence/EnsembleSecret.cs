@@ -19,7 +19,6 @@ internal static class EnsembleSecret
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Creates the password scheme that the options select.</summary>
-    /// <param name="options">The server's options.</param>
     /// <param name="firstSession">Computes the id of the next session that will be opened.</param>
     /// <exception cref="ServerConfigurationException">The secret file cannot be used.</exception>
     public static SessionPasswords Open(CoordinationServerOptions options, Func<long> firstSession)

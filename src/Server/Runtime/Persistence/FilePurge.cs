@@ -8,7 +8,6 @@ namespace Coordination.Server.Runtime.Persistence;
 /// </summary>
 /// <param name="post">Receives faults and <paramref name="endLog"/>.</param>
 /// <param name="runInBackground">Runs work on the background thread, which ends before this object is disposed.</param>
-/// <param name="dependencies">The storage and the settings.</param>
 /// <param name="reserve">Measures the free space.</param>
 /// <param name="endLog">Ends the current log file, which makes a snapshot due. It must run on the loop.</param>
 internal sealed class FilePurge(
@@ -19,7 +18,6 @@ internal sealed class FilePurge(
     private Thread? _thread;
 
     /// <summary>Purges on the calling thread. A failure is only logged, because the next snapshot tries again.</summary>
-    /// <param name="dependencies">The storage and the settings.</param>
     /// <param name="hurry">Set when the server is waiting for the purge to end.</param>
     /// <param name="forLagging">Whether the disk has space for logs that only lagging members need.</param>
     /// <param name="isShort">Whether to keep only the files that recovery needs.</param>

@@ -37,7 +37,6 @@ internal sealed class LogPipeline : IDisposable
     private bool _isWatching;
     private volatile InPlace _inPlace;
 
-    /// <param name="storage">The log.</param>
     /// <param name="post">Receives <see cref="LoopInputKind.LogPersisted"/> and faults.</param>
     /// <param name="observer">Is told about each fsync.</param>
     /// <param name="replaceLoopThread">Starts another thread for the loop, and returns at once.</param>

@@ -46,7 +46,6 @@ internal static class StateRebuild
 
     /// <summary>Reads a whole snapshot into a tree.</summary>
     /// <param name="reader">Positioned at the beginning of the body.</param>
-    /// <param name="file">The snapshot.</param>
     /// <param name="ahead">Whether a second thread reads the file.</param>
     /// <param name="records">How many transactions follow in the log.</param>
     /// <exception cref="CorruptSnapshotException">The content is not a tree, or not the one that the file's name says.</exception>

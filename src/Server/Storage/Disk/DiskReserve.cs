@@ -5,7 +5,6 @@ namespace Coordination.Server.Storage;
 /// still space to open, close and expire sessions. Writes resume only above a margin, so that a disk near the threshold does not switch
 /// back and forth. Not thread-safe.
 /// </summary>
-/// <param name="disk">The disk.</param>
 /// <param name="options">The directories to monitor.</param>
 /// <param name="bytes">The size of the reserve. Null means 5% of the file system, at most 1 GiB. With 0, writes are never rejected.</param>
 internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? bytes)

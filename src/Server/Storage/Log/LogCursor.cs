@@ -6,7 +6,6 @@ namespace Coordination.Server.Storage;
 /// Iterates over the entries of several log files, the last of which may be growing. It never reads past a durable transaction. Damage ends
 /// a file just as a torn write does, so the caller must check the zxids for gaps.
 /// </summary>
-/// <param name="disk">The disk.</param>
 /// <param name="files">The files, in order.</param>
 /// <param name="index">Known positions in the files.</param>
 /// <param name="from">The cursor may skip entries before the last one at or before this transaction.</param>

@@ -21,7 +21,6 @@ internal sealed class LogIndex
 
     /// <summary>Reports a record.</summary>
     /// <param name="file">The first transaction of the record's file.</param>
-    /// <param name="zxid">The record's transaction.</param>
     /// <param name="offset">Where the record starts.</param>
     /// <param name="end">Where the next record starts.</param>
     public void Add(Zxid file, Zxid zxid, long offset, long end)

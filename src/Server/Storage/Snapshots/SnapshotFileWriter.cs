@@ -28,8 +28,6 @@ internal sealed class SnapshotFileWriter : IDisposable
     private long _writtenOut;
 
     /// <summary>Begins the snapshot of the state after <paramref name="last"/>.</summary>
-    /// <param name="disk">The disk.</param>
-    /// <param name="directory">The snapshot directory.</param>
     /// <param name="last">The last transaction in the snapshot.</param>
     /// <param name="completed">Called when the snapshot is durable.</param>
     /// <param name="name">The final file name, or null for the standard name.</param>

@@ -5,7 +5,6 @@ namespace Coordination.Server.Storage;
 
 /// <summary>A snapshot file.</summary>
 /// <param name="Last">The last transaction it contains, from its name.</param>
-/// <param name="Path">The file.</param>
 /// <param name="Suffix">Empty, "gz" or "snappy".</param>
 /// <param name="Length">Bytes on disk.</param>
 internal readonly record struct SnapshotFile(Zxid Last, string Path, string Suffix, long Length);

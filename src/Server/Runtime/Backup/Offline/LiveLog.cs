@@ -16,10 +16,8 @@ internal readonly record struct LogMark(Zxid Zxid, long Time)
 /// Searches log files that a server may still be writing. It reads only the files that a question needs, so damage elsewhere does not
 /// matter, and neither does the length of the history.
 /// </summary>
-/// <param name="disk">The disk.</param>
 /// <param name="files">The logs, oldest first.</param>
 /// <param name="maxEntryLength">The limit for one entry.</param>
-/// <param name="cancellationToken">Cancels a scan.</param>
 internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files, int maxEntryLength, CancellationToken cancellationToken)
 {
     /// <summary>Visits each transaction once, from the start of the file that would contain <paramref name="from"/>.</summary>

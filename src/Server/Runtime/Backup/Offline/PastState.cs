@@ -21,7 +21,6 @@ internal readonly record struct RestorePoint(Zxid? Zxid = null, DateTimeOffset? 
 }
 
 /// <summary>The tree and the sessions as they were after one transaction.</summary>
-/// <param name="State">The state.</param>
 /// <param name="Time">When that transaction was proposed. Null if only a snapshot contains it.</param>
 /// <param name="LongestTimeout">The longest timeout of any session that was seen, in milliseconds.</param>
 internal sealed record PastState(RecoveredState State, DateTimeOffset? Time, int LongestTimeout)
