@@ -81,7 +81,7 @@ public sealed class AccessTests
     {
         await using Site site = await Site.StartAsync();
 
-        foreach (string action in (string[])["check", "save", "delete", "rollback", "purge"])
+        foreach (string action in (string[])["check", "save", "delete", "rollback", "purge", "release"])
             Assert.Equal((HttpStatusCode.Forbidden, "The dashboard is read-only."), await site.PostAsync(action, NewZnode));
         Assert.False((bool)(await site.ReplyAsync("znode", static _ => true))["canWrite"]!);
         Assert.Null(await site.Client.ExistsAsync("/new"));

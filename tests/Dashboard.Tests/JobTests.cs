@@ -17,7 +17,7 @@ public sealed class JobTests
         await using Site site = await Site.StartAsync();
         await site.CreateAsync($"{Job}/state", Record);
 
-        JsonNode job = (await site.ViewAsync("jobs"))["list"]!["items"]![0]!;
+        JsonNode job = (await site.ViewAsync("jobs?item=report"))["list"]!["items"]![0]!;
 
         JsonNode run = job["runs"]![0]!;
         Assert.Equal("report 86400000 1000 2000 full", $"{job["name"]} {job["next"]} {run["started"]} {run["duration"]} {run["error"]}");

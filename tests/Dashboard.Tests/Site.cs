@@ -9,6 +9,7 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
@@ -36,6 +37,12 @@ internal sealed class Site : IAsyncDisposable
 
     public HttpClient Http { get; }
 
+    /// <summary>The dashboard's log messages.</summary>
+    public IEnumerable<string> Log => App.Services.GetFakeLogCollector().GetSnapshot().Select(static record => record.Message);
+
+    /// <summary>The login token that the dashboard has logged.</summary>
+    public string Token => Assert.Single(Log, static line => line.Contains("#token=", StringComparison.Ordinal)).Split("#token=")[1];
+
     public static Task<Site> WritableAsync(Action<CoordinationDashboardOptions>? configure = null) => StartAsync(options =>
     {
         options.WritePolicy = Everyone;
@@ -46,11 +53,13 @@ internal sealed class Site : IAsyncDisposable
     /// <param name="map">Replaces the default call of <c>MapCoordinationDashboard</c>.</param>
     /// <param name="services">Adds services. It receives the connection string.</param>
     /// <param name="connectionString">The servers to use instead of an embedded one.</param>
+    /// <param name="environment">The name of the hosting environment.</param>
     public static async Task<Site> StartAsync(
         Action<CoordinationDashboardOptions>? configure = null,
         Action<WebApplication>? map = null,
         Action<IServiceCollection, string>? services = null,
-        string? connectionString = null)
+        string? connectionString = null,
+        string environment = "Development")
     {
         EmbeddedServer? server = connectionString is null
             ? await EmbeddedServer.StartAsync(new()
@@ -62,7 +71,8 @@ internal sealed class Site : IAsyncDisposable
             })
             : null;
         string servers = connectionString ?? server!.ConnectionString;
-        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
+        builder.Logging.AddFakeLogging(static options => options.FilteredCategories.Add("Coordination.Dashboard"));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddRoutingCore().AddCoordination(options =>
         {

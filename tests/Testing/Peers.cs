@@ -40,6 +40,9 @@ public enum Peer
 
     /// <summary>The Redis server.</summary>
     Redis,
+
+    /// <summary>The nginx reverse proxy.</summary>
+    Nginx,
 }
 
 /// <summary>Locates the external programs. <c>eng/install-peers.sh</c> installs them all.</summary>
@@ -92,6 +95,9 @@ public static class Peers
 
     /// <summary>The Redis server.</summary>
     public static string RedisServer => "/usr/bin/redis-server";
+
+    /// <summary>The nginx reverse proxy.</summary>
+    public static string Nginx => "/usr/sbin/nginx";
 
     /// <summary>MIT's KDC.</summary>
     public static string KerberosKdc => "/usr/sbin/krb5kdc";
@@ -155,6 +161,7 @@ public static class Peers
         Peer.Kerberos => Missing(KerberosKdc, KerberosDatabaseTool, KerberosAdminTool),
         Peer.Prometheus => Missing(Prometheus, Promtool),
         Peer.Redis => Missing(RedisServer),
+        Peer.Nginx => Missing(Nginx),
         Peer.Namespaces => Missing(IpTool, BridgeTool) ?? (Environment.IsPrivilegedProcess ? null : "root"),
         _ => throw new ArgumentOutOfRangeException(nameof(peer)),
     };

@@ -10,7 +10,7 @@ public sealed class UiTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_dashboard_is_on_loopback_and_writes_only_with_the_flag(bool allowsWrites)
+    public async Task The_dashboard_is_on_loopback_needs_its_token_and_writes_only_with_the_flag(bool allowsWrites)
     {
         await using TestTool tool = await TestTool.StartAsync();
         RunningCommand ui = tool.Start(["ui", "--port", "0", "--json", .. allowsWrites ? (string[])["--allow-writes"] : []]);
@@ -19,6 +19,9 @@ public sealed class UiTests
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = url };
         http.DefaultRequestHeaders.Add("X-Coordination-Dashboard", "1");
 
+        using HttpResponseMessage anonymous = await http.GetAsync("api/znode");
+        Assert.Equal(HttpStatusCode.Unauthorized, anonymous.StatusCode);
+        http.DefaultRequestHeaders.Add("X-Coordination-Token", url.Fragment["#token=".Length..]);
         string page = await http.GetStringAsync("");
         using HttpResponseMessage saved = await http.PostAsJsonAsync("api/save", new { path = "/greeting", text = "hello" });
         http.DefaultRequestHeaders.Host = "rebound.example";
@@ -31,6 +34,19 @@ public sealed class UiTests
         Assert.Equal(allowsWrites ? "hello" : null, (await tool.Client.TryGetAsync("/greeting"))?.ReadText());
         Assert.Equal(allowsWrites, result.Error.Contains("created /greeting", StringComparison.Ordinal));
         Assert.Equal(HttpStatusCode.Forbidden, rebound.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_token_can_be_turned_off()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        RunningCommand ui = tool.Start(["ui", "--port", "0", "--json", "--no-token"]);
+        await ui.WaitForAsync("}");
+        string url = JsonSerializer.Deserialize<JsonElement>(ui.Output).GetProperty("url").GetString()!;
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        Assert.Contains("canWrite", await http.GetStringAsync(url + "api/znode"), StringComparison.Ordinal);
+        (await ui.InterruptAsync()).Expect(ExitCodes.Success);
     }
 
     [Fact]

@@ -52,6 +52,33 @@ public sealed class HostingTests
     }
 
     [Fact]
+    public async Task Resource_links_to_a_dashboard_that_needs_the_token_and_outlives_a_stop_of_the_server()
+    {
+        IDistributedApplicationBuilder builder = CreateBuilder();
+        CoordinationResource zk = builder.AddCoordination("zk").Resource;
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Task ShowsAsync(string text) => Eventually.HoldsAsync(
+            async () => (await http.GetStringAsync("api/znode", Cancellation)).Contains(text, StringComparison.Ordinal), Hang.Limit, () => text, Cancellation);
+
+        await using DistributedApplication app = await StartAsync(builder, "zk");
+        var link = new Uri(Assert.Single((await HealthyAsync(app, "zk")).Snapshot.Urls, static url => url.Name == "dashboard").Url);
+        http.BaseAddress = link;
+        await using (CoordinationClient client = NewClient((await app.GetConnectionStringAsync("zk", Cancellation))!))
+            await client.CreateAsync("/greeting");
+
+        using HttpResponseMessage anonymous = await http.GetAsync("api/znode", Cancellation);
+        Assert.Equal(("127.0.0.1", HttpStatusCode.Unauthorized), (link.Host, anonymous.StatusCode));
+        http.DefaultRequestHeaders.Add("X-Coordination-Token", link.Fragment["#token=".Length..]);
+        await ShowsAsync("greeting");
+        await ShowsAsync("\"canWrite\":true");
+        await app.ResourceCommands.ExecuteCommandAsync(zk, KnownResourceCommands.StopCommand, Cancellation);
+        await ShowsAsync("\"connected\":false");
+        await app.ResourceCommands.ExecuteCommandAsync(zk, KnownResourceCommands.StartCommand, Cancellation);
+        await ShowsAsync("\"connected\":true");
+        Assert.Contains((await HealthyAsync(app, "zk")).Snapshot.Urls, url => url.Url == link.OriginalString);
+    }
+
+    [Fact]
     public async Task Data_directory_keeps_znodes_but_not_the_sessions_of_the_previous_run()
     {
         using TempDirectory data = new();

@@ -32,10 +32,11 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task No_call_fails_during_a_rolling_restart()
+    public async Task Calls_are_traced_and_none_fails_during_a_rolling_restart()
     {
         await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(Cancellation);
         builder.Services.AddLogging(static logging => logging.ClearProviders());
+        await using TraceCollector traces = await TraceCollector.StartAsync(builder);
         await using DistributedApplication app = await builder.BuildAsync(Cancellation);
         await app.StartAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         await app.ResourceNotifications.WaitForResourceHealthyAsync("gateway", Cancellation).WaitAsync(Hang.Limit, Cancellation);
@@ -47,6 +48,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         try
         {
             await AnsweredAsync(Replicas, "stock", "grpc", "orders");
+            await AssertTracedAsync(gateway, traces);
 
             // Until now, the gateway may not have learned of the first instances.
             _isRestarting = true;
@@ -61,6 +63,18 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 
         output.WriteLine($"{_calls} requests through {2 * Replicas * Rounds} restarts, {_failures.Count} failures");
         Assert.Empty(_failures);
+    }
+
+    private static async Task AssertTracedAsync(HttpClient gateway, TraceCollector traces)
+    {
+        const string TraceId = "0af7651916cd43dd8448eb211c80319c";
+        using var order = new HttpRequestMessage(HttpMethod.Post, "/orders/apples") { Headers = { { "traceparent", $"00-{TraceId}-b7ad6b7169203331-01" } } };
+        using HttpResponseMessage response = await gateway.SendAsync(order, Cancellation);
+        response.EnsureSuccessStatusCode();
+
+        // The gateway's span, the lock in the orders service, and the route of the stock service.
+        foreach (string text in (string[])["/orders/{**rest}", "/locks/products/apples", "stock"])
+            await Eventually.HoldsAsync(() => traces.Has(TraceId, text), Hang.Limit, () => $"The trace has no span with {text}.", Cancellation);
     }
 
     private static async Task RegisteredAsync(string servers)

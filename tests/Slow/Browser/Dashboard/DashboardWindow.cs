@@ -25,12 +25,14 @@ internal sealed class DashboardWindow : IAsyncDisposable
 
     public IPage Page { get; }
 
-    public static async Task<DashboardWindow> OpenAsync(Chromium chromium, Site site, string route)
+    /// <summary>Opens an address without a trailing slash, as a user would type it.</summary>
+    public static Task<DashboardWindow> OpenAsync(Chromium chromium, Site site, string route) =>
+        OpenAsync(chromium, $"{site.Http.BaseAddress!.AbsoluteUri.TrimEnd('/')}#/{route}");
+
+    public static async Task<DashboardWindow> OpenAsync(Chromium chromium, string address)
     {
         var window = new DashboardWindow(await chromium.OpenWindowAsync());
-
-        // The address has no trailing slash, as a user would type it.
-        await window.Page.GotoAsync($"{site.Http.BaseAddress!.AbsoluteUri.TrimEnd('/')}#/{route}");
+        await window.Page.GotoAsync(address);
         return window;
     }
 

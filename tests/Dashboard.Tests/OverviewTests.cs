@@ -1,0 +1,52 @@
+using System.Text.Json.Nodes;
+using Coordination.Protocol;
+using Coordination.Server;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Dashboard.Tests;
+
+public sealed class OverviewTests
+{
+    [Fact]
+    public async Task The_overview_lists_the_problems_of_every_area()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
+        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        foreach (string path in (string[])["/locks/stuck", "/locks/stuck", "/locks/alone", "/leaders/standby", "/leaders/standby"])
+            await site.QueueAsync(path, "worker");
+        await site.CreateAsync("/services/orders/one", """{"name":"orders","registrationTimeUTC":1,"enabled":false}""");
+        await site.CreateAsync("/services/stock/one", """{"name":"stock","registrationTimeUTC":1}""");
+        await site.CreateAsync("/scheduled-jobs/report/state", """{"version":1,"schedule":"@daily"}""");
+        await site.CreateAsync("/scheduled-jobs/paused/state", """{"version":1,"schedule":"@daily","paused":true}""");
+        await site.CreateAsync("/config/Vat", "21%");
+        await site.CreateAsync(
+            "/:config-status/%2Fconfig/instance",
+            """{"application":"orders","host":"h","processId":1,"layout":0,"zxids":{"/":9223372036854775807},"rejection":"Vat is invalid."}""");
+
+        JsonNode overview = await site.ViewAsync("overview", static data => Areas(data).All(static area => (bool)area["isChecked"]!));
+
+        Assert.Equal(
+            ["locks /locks/stuck", "services orders", "jobs report", "configuration /config"],
+            Areas(overview).SelectMany(static area => area["problems"]!.AsArray().Select(problem => $"{area["name"]} {problem!["subject"]}")));
+    }
+
+    [Fact]
+    public async Task The_overview_says_what_it_could_not_check()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.CreateAsync("/scheduled-jobs", acl: [new(Permissions.All, "ip", "192.0.2.1")]);
+
+        JsonNode overview = await site.ViewAsync("overview", static data => Areas(data).All(static area => (bool)area["isChecked"]! || area["error"] is not null));
+
+        Assert.Equal(["jobs"], Areas(overview).Where(static area => !(bool)area["isChecked"]!).Select(static area => (string?)area["name"]));
+        Assert.Contains("skipped", (string?)Areas(overview).Single(static area => (string?)area["name"] == "locks")["note"], StringComparison.Ordinal);
+        Assert.All(Areas(overview), static area => Assert.Empty(area["problems"]!.AsArray()));
+
+        await site.Server.StopAsync();
+
+        await site.ViewAsync("overview", static data =>
+            Areas(data).First()["problems"]!.AsArray().Count > 0 && Areas(data).Skip(1).All(static area => !(bool)area["isChecked"]!));
+    }
+
+    private static IEnumerable<JsonNode> Areas(JsonNode overview) => overview["areas"]!.AsArray().OfType<JsonNode>();
+}
