@@ -162,6 +162,6 @@ public static class CoordinationRecipesBuilderExtensions
             services.GetService<TimeProvider>() ?? TimeProvider.System,
             Traces: options is not { DisableTracing: true });
         services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(context.Cleanups.BeginShutdown);
-        return context;
+        return context.ForApplication(services.GetService<IHostEnvironment>()?.ApplicationName);
     }
 }

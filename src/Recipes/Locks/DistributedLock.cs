@@ -14,7 +14,7 @@ internal sealed class DistributedLock : IDistributedLock
     {
         Name = name;
         var queue = new ContenderQueue(context, path, QueueRules.Mutex(options.Naming)) { TemporaryParentsUnder = options.TemporaryParentsOf(path) };
-        _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(), options.Policy);
+        _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(context), options.Policy);
     }
 
     public string Name { get; }

@@ -16,7 +16,7 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
     {
         Name = name;
         QueueRules rules = QueueRules.ReaderWriter(options.Naming);
-        ContenderIdentity identity = options.ToIdentity();
+        ContenderIdentity identity = options.ToIdentity(context);
         ZnodePath? kept = options.TemporaryParentsOf(path);
         var readers = new ContenderQueue(context, path, rules, rules.Kinds[0]) { TemporaryParentsUnder = kept };
         var writers = new ContenderQueue(context, path, rules, rules.Kinds[1]) { TemporaryParentsUnder = kept };

@@ -33,7 +33,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         _path = path;
         Name = name;
         MaxCount = maxCount;
-        (_identity, _policy) = (options.ToIdentity(), options.Policy);
+        (_identity, _policy) = (options.ToIdentity(context), options.Policy);
         var leases = new ContenderQueue(context, path / "leases", QueueRules.Leases(maxCount))
         {
             TemporaryParentsUnder = options.TemporaryParentsOf(path),

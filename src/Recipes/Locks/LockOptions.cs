@@ -57,5 +57,5 @@ public sealed class LockOptions
     }
 
     /// <summary>Returns the identity that a contender stores in its znode.</summary>
-    internal ContenderIdentity ToIdentity() => new(Identity ?? RecipeContext.DefaultIdentity);
+    internal ContenderIdentity ToIdentity(RecipeContext context) => new(Identity ?? context.LockIdentity);
 }

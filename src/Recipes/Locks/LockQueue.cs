@@ -39,16 +39,23 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     /// </summary>
     public string? TraceParent { get; init; }
 
+    /// <summary>
+    /// Gets the name of the owner's application, or <see langword="null"/> if it is not known. This library stores the name with the default
+    /// <see cref="LockOptions.Identity"/>.
+    /// </summary>
+    public string? Application { get; init; }
+
     /// <summary>Describes the contenders of a lock from their znodes, which are in queue order.</summary>
     internal static IReadOnlyList<LockContender> Describe(IEnumerable<ContenderView> views) => [.. views.Select(static (view, position) =>
     {
-        (string identity, string? traceParent) = ContenderIdentity.Read(view.Text);
+        (string identity, string? traceParent) = ContenderIdentity.Read(view.Text, out string? application);
         var since = DateTimeOffset.FromUnixTimeMilliseconds(view.Stat.Ctime);
         return new LockContender(view.Path, identity, view.Stat.EphemeralOwner, since, position, view.Stat.Czxid)
         {
             IsHolder = view.Holds,
             Mode = view.Mode,
             TraceParent = traceParent,
+            Application = application,
         };
     })];
 }

@@ -12,6 +12,7 @@ namespace Coordination.Recipes;
 internal sealed class ContenderIdentity(string text, bool traced = true)
 {
     private const string MarkPrefix = "_c_";
+    private const string ApplicationPrefix = " application=";
 
     private readonly byte[] _plain = Encoding.UTF8.GetBytes(text);
 
@@ -21,12 +22,28 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
             ? Encoding.UTF8.GetBytes($"{text} {id}")
             : _plain;
 
+    /// <summary>Appends the name of the owner's application to an identity. The name is escaped, so that it has no spaces.</summary>
+    public static string WithApplication(string identity, string? application) =>
+        string.IsNullOrEmpty(application) ? identity : identity + ApplicationPrefix + Uri.EscapeDataString(application);
+
     /// <summary>Appends a unique marker, which identifies a contender that has no UUID in its name.</summary>
     public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> data) =>
         (byte[])[.. data.Span, .. Encoding.UTF8.GetBytes($" {MarkPrefix}{Guid.NewGuid():D}")];
 
     /// <summary>Parses a contender's data into the owner's identity and the <c>traceparent</c>, if there is one.</summary>
-    public static (string Identity, string? TraceParent) Read(string text)
+    public static (string Identity, string? TraceParent) Read(string text) => Read(text, out _);
+
+    /// <summary>Parses a contender's data, including the name of the owner's application.</summary>
+    public static (string Identity, string? TraceParent) Read(string text, out string? application)
+    {
+        (string owner, string? traceParent) = SplitTrace(text);
+        int space = owner.LastIndexOf(' ');
+        bool isNamed = space >= 0 && owner.AsSpan(space).StartsWith(ApplicationPrefix, StringComparison.Ordinal);
+        application = isNamed ? Uri.UnescapeDataString(owner[(space + ApplicationPrefix.Length)..]) : null;
+        return (isNamed ? owner[..space] : owner, traceParent);
+    }
+
+    private static (string Owner, string? TraceParent) SplitTrace(string text)
     {
         int mark = text.LastIndexOf(' ' + MarkPrefix, StringComparison.Ordinal);
         if (mark >= 0)

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Coordination.Client;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -12,6 +13,11 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>The default owner identity in a contender's data: the host name and process id.</summary>
     public static readonly string DefaultIdentity = $"{Environment.MachineName}/{Environment.ProcessId}";
 
+    private static readonly string ProgramIdentity = ContenderIdentity.WithApplication(DefaultIdentity, Assembly.GetEntryAssembly()?.GetName().Name);
+
+    /// <summary>The default data of a lock's contender: the default identity and the application's name.</summary>
+    public string LockIdentity { get; private init; } = ProgramIdentity;
+
     /// <summary>Limits how long a dispose waits for the server.</summary>
     public CleanupWait Cleanups { get; } = new(Client, Time);
 
@@ -20,6 +26,10 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     /// <summary>Maps the names that a provider receives to paths.</summary>
     public NameMapper Names { get; } = new(Logger);
+
+    /// <summary>Returns a context whose locks name the application as its host does. Without a name, they name the entry assembly.</summary>
+    public RecipeContext ForApplication(string? name) =>
+        string.IsNullOrEmpty(name) ? this : this with { LockIdentity = ContenderIdentity.WithApplication(DefaultIdentity, name) };
 
     /// <summary>Creates a context without logging, for a recipe that is constructed without dependency injection.</summary>
     public static RecipeContext Of(ICoordinationClient client)
