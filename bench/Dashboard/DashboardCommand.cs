@@ -68,7 +68,7 @@ internal static class DashboardCommand
         builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddRoutingCore().AddCoordination(server);
         await using WebApplication app = builder.Build();
-        app.MapCoordinationDashboard("/");
+        app.MapCoordinationDashboard("/", static options => options.TrustLoopback = true);
         await app.StartAsync();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
         long before = GC.GetTotalMemory(forceFullCollection: true);

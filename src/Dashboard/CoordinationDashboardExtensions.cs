@@ -16,7 +16,7 @@ public static class CoordinationDashboardExtensions
     /// <param name="prefix">The path at which to serve the dashboard.</param>
     /// <param name="configure">An optional callback that sets the options, such as who may read and write.</param>
     /// <returns>A builder that adds conventions to all of the dashboard's endpoints.</returns>
-    /// <exception cref="ArgumentException">A path in the options is not a valid znode path.</exception>
+    /// <exception cref="ArgumentException">A path or the login token in the options is not valid.</exception>
     /// <exception cref="InvalidOperationException">The client is not registered, or a policy is set without authorization services.</exception>
     public static IEndpointConventionBuilder MapCoordinationDashboard(
         this IEndpointRouteBuilder endpoints,

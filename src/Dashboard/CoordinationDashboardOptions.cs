@@ -3,22 +3,40 @@ using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Provides options for the dashboard. By default, it is read-only and answers only requests from the local machine.</summary>
+/// <summary>Provides options for the dashboard.</summary>
+/// <remarks>
+/// By default, the dashboard is read-only. In the Development environment, it answers direct requests from the local machine. In any other
+/// environment, viewers need a login token, which the application logs when it starts.
+/// </remarks>
 public sealed class CoordinationDashboardOptions
 {
+    private const int MinTokenLength = 16;
+
     /// <summary>Gets or sets the key of the client to use, or <see langword="null"/> to use the client that has no key.</summary>
     public object? ServiceKey { get; set; }
 
-    /// <summary>
-    /// Gets or sets the name of the authorization policy that viewers must satisfy. If it is <see langword="null"/>, the dashboard answers
-    /// only direct requests from the local machine.
-    /// </summary>
+    /// <summary>Gets or sets the name of the authorization policy that viewers must satisfy. It replaces the generated login token.</summary>
     /// <remarks>A viewer can read every znode that the client can read.</remarks>
     public string? ReadPolicy { get; set; }
 
     /// <summary>
-    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to edit znodes and control jobs. If it is
-    /// <see langword="null"/>, the dashboard is read-only.
+    /// Gets or sets a login token that viewers need in every environment, in addition to any <see cref="ReadPolicy"/>. It is never logged.
+    /// </summary>
+    /// <remarks>
+    /// Set it if several instances serve one address. It must have at least 16 characters from the Base64 or Base64url alphabet.
+    /// </remarks>
+    public string? LoginToken { get; set; }
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether the dashboard generates no login token outside the Development environment, and answers
+    /// direct requests from the local machine instead. The default is <see langword="false"/>.
+    /// </summary>
+    /// <remarks>A reverse proxy or tunnel on the same machine can make every request look local, and would then publish the dashboard.</remarks>
+    public bool TrustLoopback { get; set; }
+
+    /// <summary>
+    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to edit znodes, control jobs and ask lock holders
+    /// to release. If it is <see langword="null"/>, the dashboard is read-only.
     /// </summary>
     public string? WritePolicy { get; set; }
 
@@ -57,9 +75,15 @@ public sealed class CoordinationDashboardOptions
     /// <summary>The most znodes that the search for services outside <see cref="ServicesPath"/> visits in one pass.</summary>
     internal int ServiceSearchLimit { get; set; } = 100_000;
 
-    internal string? Violation() => (
+    internal string? Violation() => TokenViolation() ?? (
         from path in (string[])[ConfigurationPath, ServicesPath, JobsPath, .. ElectionPaths]
         let reason = ZnodePath.Violation(path)
         where reason is not null
         select $"The dashboard path '{path}' is not a valid znode path: {reason}.").FirstOrDefault();
+
+    /// <summary>The token must pass unchanged through a URL's fragment and an HTTP header.</summary>
+    private string? TokenViolation() =>
+        LoginToken is null || (LoginToken.Length >= MinTokenLength && LoginToken.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '+' or '/' or '='))
+            ? null
+            : $"The dashboard's LoginToken must have at least {MinTokenLength} characters, and only ASCII letters, digits and - _ + / =. Check for spaces and line breaks.";
 }

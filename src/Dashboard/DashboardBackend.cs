@@ -23,20 +23,24 @@ internal sealed class DashboardBackend
         object? key = options.ServiceKey;
         Client = key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key);
         CoordinationOptions limits = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString());
-        ILogger logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Dashboard");
+        ILogger logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(DashboardLog.Category);
         _work = new(logger, options.IdleTimeout, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
         _reads = new(_work, MaxViews);
 
         var reader = new ZnodeReader(Client, limits.MaxReplySize);
-        var recipes = new RecipeViews(reader, _work, options);
+        var scans = new RecipeScans(reader, _work, options);
+        var recipes = new RecipeViews(scans);
         var searches = new SearchViews(reader, _work, options.ConfigurationPath);
         var znodes = new ZnodeViews(reader, _work);
         var history = new HistoryViews(Client, options.ConfigurationPath);
         var jobs = new ScheduledJobManager(Client, options.JobsPath);
+        var overview = new OverviewView(Client, new(Client, scans, jobs, _work), _work);
         Editor = new(Client, options.ConfigurationPath, options.Validate, logger, _reads.Clear);
         Jobs = new(jobs, logger, _reads.Clear);
+        Releases = new(reader, scans.IsElection, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)
         {
+            ["overview"] = (_, _) => overview.ReadAsync(),
             ["locks"] = (request, token) => recipes.QueuesAsync(request, elections: false, token),
             ["elections"] = (request, token) => recipes.QueuesAsync(request, elections: true, token),
             ["services"] = recipes.ServicesAsync,
@@ -56,6 +60,8 @@ internal sealed class DashboardBackend
     public ZnodeEditor Editor { get; }
 
     public JobEditor Jobs { get; }
+
+    public ReleaseRequests Releases { get; }
 
     /// <returns>The latest result, or null while the first read is still running.</returns>
     public Task<ReadResult?> ReadAsync(ViewRequest request)

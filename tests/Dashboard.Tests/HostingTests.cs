@@ -68,6 +68,8 @@ public sealed class HostingTests
         AssertRefused("key 'b'", static options => options.ServiceKey = "b");
         AssertRefused("AddAuthorization()", static options => (options.ServiceKey, options.WritePolicy) = ("a", "write"));
         AssertRefused("'config'", static options => options.ConfigurationPath = "config");
+        foreach (string token in (string[])["", "short", "0123456789abcdef\n"])
+            AssertRefused("LoginToken", options => options.LoginToken = token);
     }
 
     [Fact]

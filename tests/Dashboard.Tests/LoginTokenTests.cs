@@ -30,6 +30,35 @@ public sealed class LoginTokenTests
     }
 
     [Fact]
+    public async Task A_policy_or_the_opt_out_replaces_the_token()
+    {
+        await using Site site = await Site.StartAsync(
+            static _ => { },
+            static app =>
+            {
+                app.MapCoordinationDashboard("/policy", static options => options.ReadPolicy = Site.Everyone);
+                app.MapCoordinationDashboard("/local", static options => options.TrustLoopback = true);
+            },
+            environment: "Production");
+
+        Assert.Equal(HttpStatusCode.OK, (await site.GetAsync("/policy/api/znode", "X-Forwarded-For: 192.0.2.1")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await site.GetAsync("/local/api/znode")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await site.GetAsync("/local/api/znode", "X-Forwarded-For: 192.0.2.1")).Status);
+        Assert.Empty(site.Log);
+    }
+
+    [Fact]
+    public async Task A_configured_token_is_always_required_and_never_logged()
+    {
+        const string Token = "0123456789+/abc=";
+        await using Site site = await Site.StartAsync(static options => (options.LoginToken, options.TrustLoopback, options.ReadPolicy) = (Token, true, Site.Everyone));
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await site.GetAsync(Secret)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await site.GetAsync(Secret, $"X-Coordination-Token: {Token}")).Status);
+        Assert.Empty(site.Log);
+    }
+
+    [Fact]
     public async Task Each_dashboard_logs_its_own_address_and_token()
     {
         await using Site site = await Site.StartAsync(

@@ -16,8 +16,8 @@ public sealed class OverviewTests
             await site.QueueAsync(path, "worker");
         await site.CreateAsync("/services/orders/one", """{"name":"orders","registrationTimeUTC":1,"enabled":false}""");
         await site.CreateAsync("/services/stock/one", """{"name":"stock","registrationTimeUTC":1}""");
-        await site.CreateAsync("/scheduled-jobs/report/state", """{"version":1,"schedule":"@daily"}""");
-        await site.CreateAsync("/scheduled-jobs/paused/state", """{"version":1,"schedule":"@daily","paused":true}""");
+        await site.CreateAsync("/scheduled-jobs/report/state", """{"version":1,"schedule":"@daily","runs":[]}""");
+        await site.CreateAsync("/scheduled-jobs/paused/state", """{"version":1,"schedule":"@daily","runs":[],"paused":true}""");
         await site.CreateAsync("/config/Vat", "21%");
         await site.CreateAsync(
             "/:config-status/%2Fconfig/instance",
@@ -28,6 +28,8 @@ public sealed class OverviewTests
         Assert.Equal(
             ["locks /locks/stuck", "services orders", "jobs report", "configuration /config"],
             Areas(overview).SelectMany(static area => area["problems"]!.AsArray().Select(problem => $"{area["name"]} {problem!["subject"]}")));
+        Assert.Contains("No running instance has this job.", overview.ToJsonString(), StringComparison.Ordinal);
+        Assert.Contains("1 instance rejected the current values.", overview.ToJsonString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -36,7 +38,8 @@ public sealed class OverviewTests
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/scheduled-jobs", acl: [new(Permissions.All, "ip", "192.0.2.1")]);
 
-        JsonNode overview = await site.ViewAsync("overview", static data => Areas(data).All(static area => (bool)area["isChecked"]! || area["error"] is not null));
+        JsonNode overview = await site.ViewAsync("overview", static data =>
+            Areas(data).All(static area => (string?)area["name"] == "jobs" ? area["error"] is not null : (bool)area["isChecked"]!));
 
         Assert.Equal(["jobs"], Areas(overview).Where(static area => !(bool)area["isChecked"]!).Select(static area => (string?)area["name"]));
         Assert.Contains("skipped", (string?)Areas(overview).Single(static area => (string?)area["name"] == "locks")["note"], StringComparison.Ordinal);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Microsoft.AspNetCore.Builder;
@@ -23,7 +24,13 @@ internal sealed class UiCommand : CliCommand
         DefaultValueFactory = static _ => DefaultPort,
     };
 
-    private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow editing znodes and controlling jobs." };
+    private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow editing znodes, controlling jobs and asking lock holders to release." };
+
+    private readonly Option<bool> _noToken = new("--no-token")
+    {
+        Description = "Require no login token. Every user of this machine, and every proxy or tunnel on it, can then open the dashboard.",
+    };
+
     private readonly Option<string> _configuration = PathOption("--config-path", "The path at which the configuration page opens.", "/config");
     private readonly Option<string> _services = PathOption("--services-path", "A path to scan completely for services.", "/services");
 
@@ -37,10 +44,10 @@ internal sealed class UiCommand : CliCommand
 
     public UiCommand()
         : base("ui", "Serve the dashboard on this machine.", "coordination ui", "coordination ui --port 9000 --allow-writes") =>
-        AddAll(_port, _allowWrites, _configuration, _services, _elections, _jobs);
+        AddAll(_port, _allowWrites, _noToken, _configuration, _services, _elections, _jobs);
 
     public override string Remarks =>
-        "The dashboard runs until you press Ctrl+C. Every user of this machine can open it, and it uses your credentials.";
+        "The dashboard runs until you press Ctrl+C. It uses your credentials, so keep the link private: it contains the login token.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -48,7 +55,8 @@ internal sealed class UiCommand : CliCommand
         if (port is < IPEndPoint.MinPort or > IPEndPoint.MaxPort)
             throw CliException.Usage($"--port must be between 0 and {IPEndPoint.MaxPort}.");
 
-        Action<CoordinationDashboardOptions> configure = ReadOptions(call);
+        string? token = call.Get(_noToken) ? null : RandomNumberGenerator.GetHexString(32, lowercase: true);
+        Action<CoordinationDashboardOptions> configure = ReadOptions(call, token);
         await using WebApplication app = Build(await call.ConnectAsync(cancellationToken), port, call.Output);
         app.MapCoordinationDashboard("/", configure);
         try
@@ -61,7 +69,7 @@ internal sealed class UiCommand : CliCommand
                 ExitCodes.AddressRefused, $"Cannot listen on 127.0.0.1:{port}: {e.GetBaseException().Message.TrimEnd('.')}. Choose another --port.", e);
         }
 
-        string url = app.Urls.Single() + "/";
+        string url = app.Urls.Single() + (token is null ? "/" : $"/#token={token}");
         bool isReadOnly = !call.Get(_allowWrites);
         call.Output.Result(new { Url = url, ReadOnly = isReadOnly }, $"Dashboard: {url}");
         if (!call.Json)
@@ -88,7 +96,7 @@ internal sealed class UiCommand : CliCommand
         return builder.Build();
     }
 
-    private Action<CoordinationDashboardOptions> ReadOptions(Invocation call)
+    private Action<CoordinationDashboardOptions> ReadOptions(Invocation call, string? token)
     {
         string configuration = call.ResolvePath(call.Get(_configuration)!).Value;
         string services = call.ResolvePath(call.Get(_services)!).Value;
@@ -96,6 +104,8 @@ internal sealed class UiCommand : CliCommand
         string jobs = call.ResolvePath(call.Get(_jobs)!).Value;
         return options =>
         {
+            options.LoginToken = token;
+            options.TrustLoopback = token is null;
             options.WritePolicy = call.Get(_allowWrites) ? WritePolicy : null;
             options.ConfigurationPath = configuration;
             options.ServicesPath = services;

@@ -1,3 +1,5 @@
+import { token } from './token.js';
+
 const timeout = 10_000;
 
 const refusals = {
@@ -8,7 +10,7 @@ const refusals = {
 async function send(url, options) {
     let response;
     try {
-        response = await fetch(url, { redirect: 'manual', ...options });
+        response = await fetch(url, { redirect: 'manual', ...options, headers: { ...options.headers, 'X-Coordination-Token': token() } });
     } catch {
         throw new Error(options.method
             ? 'The dashboard did not respond. Check the current value before you try again.'
@@ -17,7 +19,9 @@ async function send(url, options) {
     if (response.ok) return response.json();
     const status = response.type === 'opaqueredirect' ? 401 : response.status;
     const reason = response.headers.get('Content-Type')?.startsWith('text/plain') && await response.text();
-    throw Object.assign(new Error(refusals[status] ?? (reason || `The request failed with status ${status}.`)), { status });
+    const needsToken = response.headers.get('WWW-Authenticate') === 'CoordinationToken';
+    const message = (!needsToken && refusals[status]) || reason || `The request failed with status ${status}.`;
+    throw Object.assign(new Error(message), { status, needsToken });
 }
 
 export const read = (name, parameters) => send(`api/${name}?${new URLSearchParams(parameters)}`, { signal: AbortSignal.timeout(timeout) });

@@ -7,12 +7,15 @@ import { duration, setClock, text } from './format.js';
 import { history } from './history.js';
 import { jobs } from './jobs.js';
 import { elections, locks } from './locks.js';
+import { login } from './login.js';
+import { overview } from './overview.js';
 import { current } from './route.js';
 import { services } from './services.js';
+import { takeToken } from './token.js';
 import { badge, button, empty } from './widgets.js';
 import { search, znodes } from './znodes.js';
 
-const pages = new Map(Object.entries({ locks, elections, services, jobs, configuration, history, znodes, search, ensemble }));
+const pages = new Map(Object.entries({ overview, locks, elections, services, jobs, configuration, history, znodes, search, ensemble }));
 const interval = 1000;
 const loadingInterval = 100;
 const staleAfter = 5000;
@@ -21,17 +24,19 @@ const [main, heading, content, status, banner] = ['main', 'heading', 'content', 
 let view, parameters, place, timer, reply, failure, shownAt;
 let latestRequest = 0;
 let isPaused = false;
+let isSignedOut = false;
 
 function navigate() {
+    takeToken();
     const route = current();
-    const name = pages.has(route.page) ? route.page : 'locks';
+    const name = pages.has(route.page) ? route.page : 'overview';
     parameters = route.parameters;
     view = pages.get(name)(parameters);
     shownAt = null;
     isPaused = false;
 
-    // A new filter or page number keeps the heading, so that typing in it continues.
-    const next = JSON.stringify([name, { ...parameters, filter: null, page: null }], (_, value) => value ?? undefined);
+    // A new filter, order or page number keeps the heading, so that typing in it continues.
+    const next = JSON.stringify([name, { ...parameters, filter: null, sort: null, page: null }], (_, value) => value ?? undefined);
     if (next !== place) {
         heading.replaceChildren(...view.heading());
         content.replaceChildren(h('p', { class: 'busy', key: 'loading' }, 'Loading'));
@@ -53,6 +58,9 @@ async function refresh() {
     const request = ++latestRequest;
     const outcome = await read(view.source, parameters).catch(error => error);
     if (request !== latestRequest) return;
+    isSignedOut = Boolean(outcome.needsToken);
+    heading.hidden = isSignedOut;
+    if (isSignedOut) return showLogin(outcome.message);
     failure = outcome instanceof Error ? outcome.message : null;
     if (!failure) reply = outcome;
     const isLoading = !failure && reply.connected && !reply.error && (!reply.data || reply.data.scan?.isComplete === false);
@@ -60,6 +68,18 @@ async function refresh() {
     if (!failure) show();
     else if (!shownAt) content.replaceChildren();
     showStatus();
+}
+
+function showLogin(reason) {
+    shownAt = null;
+    isPaused = false;
+    update(status);
+    update(banner);
+    content.classList.remove('stale');
+    update(content, login(reason, refresh));
+    const input = content.querySelector('input');
+    input.focus();
+    input.select();
 }
 
 function show() {
@@ -83,7 +103,7 @@ function problem() {
 }
 
 function showStatus() {
-    if (!reply && !failure) return;
+    if (isSignedOut || (!reply && !failure)) return;
     const reason = problem();
     const isHeld = isPaused || hasSelection(content);
     const [label, tone] = reason ? ['Stale', 'bad'] : isHeld ? ['Paused', 'warn'] : ['Live', 'good'];

@@ -1,5 +1,5 @@
 import { h } from './dom.js';
-import { create, edit } from './editor.js';
+import { create, edit, reveal } from './editor.js';
 import { age, size, text } from './format.js';
 import { counts, instances } from './rollout.js';
 import { link } from './route.js';
@@ -50,5 +50,9 @@ function keys(data, canWrite) {
 function preview(item) {
     if (item.preview === '') return muted('empty');
     if (item.preview != null) return h('code', null, text(item.preview));
+    if (item.label === 'hidden') {
+        const onclick = () => reveal(item.path, item.extraKey);
+        return [h('span', { class: 'muted', title: 'Hidden' }, '•••••• '), h('button', { type: 'button', class: 'quiet', 'aria-label': `Show ${item.key}`, onclick }, 'Show')];
+    }
     return [badge(item.label), item.size != null && muted(` ${size(item.size)}`)];
 }

@@ -2,7 +2,7 @@
 import { readLoaded, write } from './api.js';
 import { diff } from './diff.js';
 import { h, update } from './dom.js';
-import { child, text } from './format.js';
+import { block, child, text } from './format.js';
 import { instances, needsAttention, outcome } from './rollout.js';
 import { link } from './route.js';
 import { button, muted, toast } from './widgets.js';
@@ -31,6 +31,21 @@ export function finish(dialog, message, { root, rollout, warning }) {
         h('footer', null, h('a', { class: 'button', href: link('history', { path: root }), onclick: close }, 'History'), button('Close', close)));
 }
 
+/** Shows a dialog whose button sends one write. Without an action, it can only be closed. */
+export function confirm(heading, path, content, action) {
+    const notes = h('div', { role: 'alert' });
+    const send = event => {
+        event.target.disabled = true;
+        write(action.name, action.body).then(reply => finish(dialog, action.done, reply), error => {
+            event.target.disabled = false;
+            update(notes, note('bad', error.message));
+        });
+    };
+    const cancel = button(action ? 'Cancel' : 'Close', () => dialog.close());
+    const dialog = openDialog(heading, path, content, notes, h('footer', null, cancel, action && button(action.label, send, 'danger')));
+    cancel.focus();
+}
+
 /** `page` is the path of the configuration page, if the edit starts there. `key` selects one of the keys in a znode of extra keys. */
 export async function edit(path, { page, key } = {}) {
     try {
@@ -43,12 +58,23 @@ export async function edit(path, { page, key } = {}) {
     }
 }
 
+/** Shows a value that a list hides. */
+export async function reveal(path, key) {
+    try {
+        const { value } = await readValue(path, key);
+        if (!value) toast('The znode no longer exists, or the dashboard may not read it.');
+        else if (!document.querySelector('dialog')) confirm('Value of', key ?? path, block(value.text ?? value.hex, 'text'));
+    } catch (error) {
+        toast(error.message);
+    }
+}
+
 /** Creates a znode under a parent, or a key on a configuration page. */
 export const create = (parent, isKey) => new Editor(parent, null, { page: isKey ? parent : null });
 
 export function remove(path, value, onDeleted) {
     const notes = h('div', { role: 'alert' });
-    const confirm = () => write('delete', { path, version: value.version, created: value.created }).then(
+    const send = () => write('delete', { path, version: value.version, created: value.created }).then(
         reply => {
             finish(dialog, 'Deleted.', reply);
             onDeleted();
@@ -59,7 +85,7 @@ export function remove(path, value, onDeleted) {
         h('p', null, 'You cannot undo this.'),
         value.isEphemeral && note('warn', 'This znode is ephemeral. If it holds a lock, its owner may keep working while another client acquires the lock.'),
         value.text && diff(value.text, null), notes,
-        h('footer', null, cancel, button('Delete', confirm, 'danger')));
+        h('footer', null, cancel, button('Delete', send, 'danger')));
     cancel.focus();
 }
 

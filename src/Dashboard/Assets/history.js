@@ -1,6 +1,6 @@
-import { readLoaded, write } from './api.js';
-import { h, update } from './dom.js';
-import { finish, note, openDialog } from './editor.js';
+import { readLoaded } from './api.js';
+import { h } from './dom.js';
+import { confirm, note } from './editor.js';
 import { age, count, text } from './format.js';
 import { badge, breadcrumbs, button, empty, muted, table, title, toast } from './widgets.js';
 
@@ -45,27 +45,17 @@ const keys = revision => [
     revision.keyCount === 0 && muted('none'),
 ];
 
-/** Shows a dialog whose button sends one write. */
-function confirm(heading, path, content, action) {
-    const notes = h('div', { role: 'alert' });
-    const send = event => {
-        event.target.disabled = true;
-        write(action.name, action.body).then(reply => finish(dialog, action.done, reply), error => {
-            event.target.disabled = false;
-            update(notes, note('bad', error.message));
-        });
-    };
-    const cancel = button(action ? 'Cancel' : 'Close', () => dialog.close());
-    const dialog = openDialog(heading, path, content, notes, h('footer', null, cancel, action && button(action.label, send, 'danger')));
-    cancel.focus();
-}
-
-async function compare(path, revision, canWrite) {
-    const plan = await readLoaded('revision', { path, item: revision }).catch(error => toast(error.message));
-    if (!plan || document.querySelector('dialog')) return;
+/** `masked` is the open dialog of the same comparison, if the viewer asked for its hidden values. */
+async function compare(path, revision, canWrite, masked) {
+    const plan = await readLoaded('revision', { path, item: revision, reveal: Boolean(masked) }).catch(error => toast(error.message));
+    if (!plan || (masked && !masked.open)) return;
+    masked?.remove();
+    if (document.querySelector('dialog')) return;
+    const showValues = event => compare(path, revision, canWrite, event.target.closest('dialog'));
     const line = (tag, sign, value) => value != null && h(tag, { 'data-sign': sign }, text(value, 500));
     confirm(`Revision ${revision} of`, path, [
-        h('p', null, `A rollback to this revision changes ${count(plan.total, 'key')}.`),
+        h('p', null, `A rollback to this revision changes ${count(plan.total, 'key')}. `,
+            !masked && plan.total > 0 && button('Show values', showValues)),
         plan.crossesGap && note('warn', 'Some later writes are not in the history. They can remain, or be overwritten.'),
         plan.total > 0 && h('div', { class: 'diff', tabindex: 0, role: 'group', 'aria-label': 'Changes' },
             plan.changes.map(change => [line('del', '-', change.before), line('ins', '+', change.after)]),

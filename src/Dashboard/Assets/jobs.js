@@ -33,18 +33,18 @@ function card(job, canWrite, now) {
             h('code', null, text(job.schedule)), job.timeZone && [' ', muted(text(job.timeZone))], ' · ',
             job.next != null && ['Next run ', time(job.next), muted(job.next > now ? ` (in ${duration(job.next - now)})` : ' (due)'), ' · '],
             job.instances > 0 ? count(job.instances, 'instance') : badge('No instances', 'bad')),
-        job.runs.length > 0 && runs(job.runs));
+        job.runs.length > 0 && runs(job));
 }
 
 const time = value => h('time', { datetime: new Date(value).toISOString() }, new Date(value).toLocaleString());
 
-const runs = items => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance', 'w20'], ['Started', 'number w15'], ['Duration', 'number w12']],
-    items.map(run => ({
+const runs = job => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance', 'w20'], ['Started', 'number w15'], ['Duration', 'number w12']],
+    job.runs.map(run => ({
         key: `${run.scheduled} ${run.attempt}`,
         cells: [
             [time(run.scheduled), run.isManual && muted(' manual')],
             [badge(run.outcome, `dot ${tones[run.outcome]}`), run.attempt > 1 && muted(` attempt ${run.attempt}`),
-                run.error && h('div', null, text(run.error, 400))],
+                run.hasError && h('div', null, run.error == null ? h('a', { href: link('jobs', { item: job.name }) }, 'Show the error') : text(run.error, 400))],
             text(run.instance),
             age(run.started, ' ago'),
             run.duration == null ? '–' : run.duration < 1000 ? `${Math.round(run.duration)} ms` : duration(run.duration),

@@ -1,6 +1,7 @@
 import { h } from './dom.js';
+import { confirm, note } from './editor.js';
 import { age, number, text } from './format.js';
-import { link } from './route.js';
+import { amended, link } from './route.js';
 import { badge, empty, filter, muted, pager, summary, table, title } from './widgets.js';
 
 const kinds = { Mutex: 'mutex', ReaderWriterLock: 'reader-writer', Semaphore: 'semaphore', Election: 'latch' };
@@ -18,15 +19,15 @@ const electionWords = {
     hint: 'An election appears here while it has a participant.',
 };
 
-const view = words => ({ path }) => ({
+const view = words => ({ path, sort }) => ({
     source: words.page,
     heading: () => path
         ? title(text(path), ['The queue of this ', words.noun, '. ', h('a', { href: link('znodes', { path }) }, 'Show its znodes')])
         : title(words.title, words.description, filter(`Filter by path or ${words.member}`)),
-    render: ({ scan, list }) => [
-        summary(list.total, path ? words.member : words.noun, scan),
+    render: ({ scan, list }, { canWrite }) => [
+        h('div', { class: 'bar', key: 'bar' }, summary(list.total, path ? words.member : words.noun, scan), !path && orders(sort)),
         list.total > 0
-            ? h('div', { class: 'card', key: 'list' }, path ? queue(list, words) : overview(list, words))
+            ? h('div', { class: 'card', key: 'list' }, (path ? queue : overview)(list, words, canWrite && words === lockWords))
             : scan.isComplete && empty(path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
         pager(list),
     ],
@@ -35,7 +36,27 @@ const view = words => ({ path }) => ({
 export const locks = view(lockWords);
 export const elections = view(electionWords);
 
-const identity = contender => contender.identity ? text(contender.identity, 80) : muted(contender.session ? `session ${contender.session}` : 'unknown');
+const orders = current => h('nav', { class: 'chips', key: 'orders', 'aria-label': 'Sort by' }, muted('Sort by'),
+    [['Path', undefined], ['Most waiters', 'waiters'], ['Oldest', 'age']].map(([label, sort]) =>
+        h('a', { href: amended({ sort, page: null }), 'aria-current': sort === current && 'true' }, label)));
+
+function identity({ application, identity, session }) {
+    if (application) return [text(application, 80), ' ', muted(text(identity, 80))];
+    return identity ? text(identity, 80) : muted(session ? `session ${session}` : 'unknown');
+}
+
+const asked = contender => contender.isAsked && [' ', badge('asked to release', 'warn')];
+
+const ask = holder => holder.canAsk && h('button', {
+    type: 'button',
+    key: holder.path,
+    onclick: () => confirm('Ask to release', holder.path.slice(0, holder.path.lastIndexOf('/')) || '/', [
+        h('p', null, 'This asks ', identity(holder), ' to release the lock.'),
+        note('info', 'The holder decides. It keeps the lock if its code does not handle release requests.'),
+    ], { label: 'Send request', name: 'release', body: { path: holder.path, created: holder.token }, done: 'Request sent.' }),
+}, 'Ask to release');
+
+const actionColumn = canAsk => canAsk ? [['', 'number ask']] : [];
 
 const token = contender => contender.token ? h('code', null, contender.token) : '–';
 
@@ -50,36 +71,39 @@ function labels(item, words) {
         item.naming === 'CuratorHonouringKazoo' && badge('Curator and kazoo may not exclude each other', 'warn'));
 }
 
-function overview(list, words) {
-    const columns = [[words.title.slice(0, -1), 'w30'], [words.holder], ['Age', 'number w12'], ['Fencing token', 'number w15'], [words.waiters]];
-    return table(words.title, columns, list.items.map(item => {
+function overview(list, words, canAsk) {
+    const columns = [[words.title.slice(0, -1), 'w25'], [words.holder], ['Age', 'number w10'], ['Fencing token', 'number w12'], [words.waiters]];
+    return table(words.title, [...columns, ...actionColumn(canAsk)], list.items.map(item => {
         const mode = contender => item.kind === 'ReaderWriterLock' && muted(contender.isShared ? ' read' : ' write');
         return {
             key: `${item.kind} ${item.naming} ${item.path}`,
             cells: [
                 [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, text(item.path)), labels(item, words)],
-                [lines(item.holders, holder => h('span', { class: 'holder' }, identity(holder), mode(holder))), more(item.holderCount, item.holders)],
+                [lines(item.holders, holder => h('span', { class: 'holder' }, identity(holder), mode(holder), asked(holder))), more(item.holderCount, item.holders)],
                 lines(item.holders, holder => age(holder.since)),
                 lines(item.holders, token),
                 item.waiterCount === 0
                     ? muted('None')
                     : [lines(item.waiters, waiter => h('span', { class: 'waiter' }, identity(waiter), mode(waiter))), more(item.waiterCount, item.waiters)],
+                ...canAsk ? [item.holderCount === 1 ? ask(item.holders[0]) : item.holders.some(holder => holder.canAsk)
+                    && h('a', { href: link(words.page, { path: item.path }) }, 'Choose a holder')] : [],
             ],
         };
     }));
 }
 
-function queue(list, words) {
+function queue(list, words, canAsk) {
     const columns = [['Client'], ['State', 'w20'], ['Age', 'number w12'], ['Fencing token', 'number w15'], ['Session', 'number w20']];
-    return table('Queue', columns, list.items.map((contender, i) => ({
+    return table('Queue', [...columns, ...actionColumn(canAsk)], list.items.map((contender, i) => ({
         key: contender.path,
         cells: [
             [muted(`${number((list.page - 1) * list.pageSize + i + 1)}. `),
                 h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, identity(contender))],
-            [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared')],
+            [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared'), asked(contender)],
             age(contender.since),
             token(contender),
             contender.session ? h('code', null, contender.session) : '–',
+            ...canAsk ? [ask(contender)] : [],
         ],
     })));
 }

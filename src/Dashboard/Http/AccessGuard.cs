@@ -8,20 +8,24 @@ namespace Coordination.Dashboard;
 
 /// <summary>Decides who may read and write.</summary>
 /// <remarks>The policies are evaluated here, not through endpoint metadata, which <c>AllowAnonymous</c> on a parent group would disable.</remarks>
-internal sealed class AccessGuard(CoordinationDashboardOptions options)
+internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginToken? token)
 {
     private const string WriteHeader = "X-Coordination-Dashboard";
 
     private readonly RequestOrigin _origin = new(options.AllowedHosts);
 
+    /// <param name="context">The request.</param>
+    /// <param name="isFile">Whether it is for an embedded file. Those hold no data, and the browser needs them to send the login token.</param>
     /// <returns>False if the response is now a challenge to sign in.</returns>
     /// <exception cref="RefusalException">The viewer may not read.</exception>
-    public async Task<bool> AdmitAsync(HttpContext context)
+    public async Task<bool> AdmitAsync(HttpContext context, bool isFile)
     {
-        if (options.ReadPolicy is null && !RequestOrigin.IsLocal(context))
-            throw Forbidden("The dashboard answers only direct requests from its own machine. To allow others, set its ReadPolicy option.");
+        if (options.ReadPolicy is null && token is null && !RequestOrigin.IsLocal(context))
+            throw Forbidden("The dashboard answers only direct requests from its own machine. To allow others, set its ReadPolicy or LoginToken option.");
         if (!_origin.HasExpectedHost(context))
             throw Forbidden("The dashboard does not accept this host name on a loopback address. Use localhost, or add the name to AllowedHosts.");
+        if (!isFile)
+            token?.Require(context);
         if (options.ReadPolicy is null)
             return true;
 

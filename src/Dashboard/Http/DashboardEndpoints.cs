@@ -7,26 +7,33 @@ using Microsoft.AspNetCore.Routing;
 namespace Coordination.Dashboard;
 
 /// <summary>The routes of one dashboard. The API is private to the dashboard's own scripts.</summary>
-internal sealed class DashboardEndpoints(IServiceProvider services, CoordinationDashboardOptions options)
+internal sealed class DashboardEndpoints
 {
     private const string ContentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
         + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 
-    private readonly AccessGuard _guard = new(options);
+    private readonly AccessGuard _guard;
 
     /// <summary>Resolving the client connects it, so that waits for the first viewer. A second instance has started nothing.</summary>
-    private readonly Lazy<DashboardBackend> _backend = new(() => new(services, options), LazyThreadSafetyMode.PublicationOnly);
+    private readonly Lazy<DashboardBackend> _backend;
+
+    public DashboardEndpoints(IServiceProvider services, CoordinationDashboardOptions options)
+    {
+        _guard = new(options, LoginToken.Create(services, options, page: this));
+        _backend = new(() => new(services, options), LazyThreadSafetyMode.PublicationOnly);
+    }
 
     public void Map(IEndpointRouteBuilder group)
     {
-        group.MapGet("/", Guarded(EmbeddedAssets.SendPageAsync));
-        group.MapGet("/assets/{asset}", Guarded(EmbeddedAssets.SendAssetAsync));
+        group.MapGet("/", Guarded(EmbeddedAssets.SendPageAsync, isFile: true)).WithMetadata(this);
+        group.MapGet("/assets/{asset}", Guarded(EmbeddedAssets.SendAssetAsync, isFile: true));
         group.MapGet("/api/{view}", Guarded(ReadAsync));
         group.MapPost("/api/check", Write(static (backend, change, token) => backend.Editor.CheckAsync(change, token)));
         group.MapPost("/api/save", Write(static (backend, change, token) => backend.Editor.SaveAsync(change, token)));
         group.MapPost("/api/delete", Write(static (backend, change, token) => backend.Editor.DeleteAsync(change, token)));
         group.MapPost("/api/rollback", Write(static (backend, change, token) => backend.Editor.RollBackAsync(change, token)));
         group.MapPost("/api/purge", Write(static (backend, change, token) => backend.Editor.PurgeAsync(change, token)));
+        group.MapPost("/api/release", Write(static (backend, change, token) => backend.Releases.SendAsync(change, token)));
         group.MapPost("/api/jobs/trigger", Write(static (backend, change, token) => backend.Jobs.TriggerAsync(change, token)));
         group.MapPost("/api/jobs/pause", Write(static (backend, change, token) => backend.Jobs.PauseAsync(change, token)));
         group.MapPost("/api/jobs/resume", Write(static (backend, change, token) => backend.Jobs.ResumeAsync(change, token)));
@@ -40,7 +47,7 @@ internal sealed class DashboardEndpoints(IServiceProvider services, Coordination
         await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
     }
 
-    private RequestDelegate Guarded(RequestDelegate handle) => async context =>
+    private RequestDelegate Guarded(RequestDelegate handle, bool isFile = false) => async context =>
     {
         IHeaderDictionary headers = context.Response.Headers;
         headers.ContentSecurityPolicy = ContentSecurityPolicy;
@@ -50,7 +57,7 @@ internal sealed class DashboardEndpoints(IServiceProvider services, Coordination
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
         try
         {
-            if (await _guard.AdmitAsync(context))
+            if (await _guard.AdmitAsync(context, isFile))
                 await handle(context);
         }
         catch (RefusalException refusal)

@@ -32,7 +32,7 @@ internal sealed class ConfigurationKeyList(ZnodeReader reader)
             null => isLarge ? "large value" : isUnread ? "no permission" : "binary",
             _ when row.Extra is { Value: null } => "null",
             _ when ValueCheck.LooksLikeDocument(text) => "JSON document",
-            _ => text.Length > 0 && Secrets.MayBeSecret(row.Extra is null ? znode.Path.Value : $"{znode.Path.Parent}/{row.Extra.Value.Key}", text)
+            _ => Secrets.MayBeSecret(row.Extra is null ? znode.Path.Value : $"{znode.Path.Parent}/{row.Extra.Value.Key}", text)
                 ? "hidden"
                 : null,
         };

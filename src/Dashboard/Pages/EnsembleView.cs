@@ -6,7 +6,7 @@ namespace Coordination.Dashboard;
 /// <summary>One sample of every server's status. The browser keeps the history for the plots.</summary>
 internal static class EnsembleView
 {
-    private static readonly EnsembleStatusOptions Probe = new() { Timeout = TimeSpan.FromSeconds(2) };
+    public static EnsembleStatusOptions Probe { get; } = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     public static async Task<JsonObject?> ReadAsync(ICoordinationClient client, CancellationToken cancellationToken)
     {

@@ -43,10 +43,10 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
             ["seen"] = ViewJson.Hex(plan.Before.Zxid),
             ["crossesGap"] = plan.CrossesGap,
             ["total"] = changes.Length,
-            ["changes"] = ViewJson.List(changes.Take(MaxChanges).Select(static change => new JsonObject
+            ["changes"] = ViewJson.List(changes.Take(MaxChanges).Select(change => new JsonObject
             {
-                ["before"] = change.Change == ConfigurationChangeKind.Added ? null : Line(change.Key, change.OldValue),
-                ["after"] = change.Change == ConfigurationChangeKind.Removed ? null : Line(change.Key, change.NewValue),
+                ["before"] = change.Change == ConfigurationChangeKind.Added ? null : Line(change.Key, change.OldValue, request.Reveal),
+                ["after"] = change.Change == ConfigurationChangeKind.Removed ? null : Line(change.Key, change.NewValue, request.Reveal),
             })),
         };
     }
@@ -58,8 +58,8 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
             ? inner.Select(part => part with { Key = $"{change.Key}:{part.Key}" })
             : [change];
 
-    private static string Line(string key, string? value) =>
-        $"{ViewJson.Clip(key)} = {(value is null ? "(null)" : Secrets.MayBeSecret(key, value) ? "(hidden)" : ViewJson.Clip(value))}";
+    private static string Line(string key, string? value, bool reveal) =>
+        $"{ViewJson.Clip(key)} = {(value is null ? "(null)" : !reveal && Secrets.MayBeSecret(key, value) ? "(hidden)" : ViewJson.Clip(value))}";
 
     private async Task<ConfigurationWriter> WriterAsync(ViewRequest request, CancellationToken cancellationToken) =>
         (await ConfigurationTarget.OfPageAsync(client, request.Path ?? configurationPath, user: "", cancellationToken)).Writer;

@@ -13,11 +13,12 @@ internal sealed class JobViews(ScheduledJobManager jobs)
         return new()
         {
             ["root"] = jobs.BasePath.Value,
-            ["list"] = request.PageOf(shown).ToJson(job => Describe(job, request.Item is null ? job.Runs.Take(1) : job.Runs)),
+            ["list"] = request.PageOf(shown).ToJson(job => Describe(job, isOpen: request.Item is not null)),
         };
     }
 
-    private static JsonObject Describe(ScheduledJobStatus job, IEnumerable<ScheduledJobRun> runs) => new()
+    /// <summary>An exception's message can quote a secret, so the list of jobs omits it.</summary>
+    private static JsonObject Describe(ScheduledJobStatus job, bool isOpen) => new()
     {
         ["path"] = job.Path.Value,
         ["name"] = job.Name,
@@ -28,7 +29,7 @@ internal sealed class JobViews(ScheduledJobManager jobs)
         ["isTriggered"] = job.IsTriggered,
         ["instances"] = job.Instances,
         ["problem"] = job.Problem,
-        ["runs"] = ViewJson.List(runs.Select(static run => new JsonObject
+        ["runs"] = ViewJson.List(job.Runs.Take(isOpen ? int.MaxValue : 1).Select(run => new JsonObject
         {
             ["scheduled"] = run.ScheduledTime.ToUnixTimeMilliseconds(),
             ["started"] = run.StartTime.ToUnixTimeMilliseconds(),
@@ -37,7 +38,8 @@ internal sealed class JobViews(ScheduledJobManager jobs)
             ["instance"] = ViewJson.Clip(run.Instance),
             ["outcome"] = run.Outcome.ToString(),
             ["duration"] = run.Duration?.TotalMilliseconds,
-            ["error"] = run.Error,
+            ["hasError"] = run.Error is not null,
+            ["error"] = isOpen ? run.Error : null,
         })),
     };
 }

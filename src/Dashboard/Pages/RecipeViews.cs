@@ -1,69 +1,56 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
 /// <summary>The locks, elections and services. With a path, a view lists all contenders or instances of that one recipe.</summary>
-internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, CoordinationDashboardOptions options)
+internal sealed class RecipeViews(RecipeScans scans)
 {
-    private const int MaxIdentityBytes = 4 * 1024;
-    private const int MaxInstanceBytes = 64 * 1024;
     private const int ContendersInList = 3;
     private const int InstancesInList = 8;
 
-    private readonly ZnodePath[] _electionPaths = [.. options.ElectionPaths.Select(static path => new ZnodePath(path))];
-    private readonly ZnodePath _servicesPath = options.ServicesPath;
-    private readonly IdleCache<Scan<LockDescription>> _queues = new(work, capacity: 1);
-    private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, capacity: 1);
-    private readonly IdleCache<Scan<ServiceDescription>> _otherServices = new(work, capacity: 1);
-
     public async Task<JsonObject?> QueuesAsync(ViewRequest request, bool elections, CancellationToken cancellationToken)
     {
-        if (await ConfirmedAsync(_queues.GetOrAdd(ZnodePath.Root, ScanQueues), cancellationToken) is not { } scan)
+        if (await scans.QueuesAsync(cancellationToken) is not { } scan)
             return null;
 
-        IEnumerable<LockDescription> queues = scan.Items.Where(queue => IsElection(queue) == elections);
+        IEnumerable<LockDescription> queues = scan.Items.Where(queue => scans.IsElection(queue) == elections);
         JsonObject list = request.Path is { } path
-            ? request.PageOf([.. queues.Where(queue => queue.Path == path).SelectMany(static queue => queue.Contenders)]).ToJson(Describe)
-            : request.PageOf([.. queues.Where(queue => Matches(request, queue))]).ToJson(Describe);
+            ? request.PageOf([.. queues.Where(queue => queue.Path == path).SelectMany(static queue => queue.Contenders, static (queue, contender) => (queue, contender))])
+                .ToJson(static entry => Describe(entry.queue, entry.contender))
+            : request.PageOf([.. Sort(queues.Where(queue => Matches(request, queue)), request.Sort)]).ToJson(Describe);
         return new() { ["scan"] = ViewJson.Progress(scan), ["list"] = list };
     }
 
     public async Task<JsonObject?> ServicesAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        if (await Task.WhenAll(
-            ConfirmedAsync(_services.GetOrAdd(_servicesPath, ScanServices), cancellationToken),
-            _otherServices.GetOrAdd(ZnodePath.Root, SearchServices).GetAsync(cancellationToken)) is not [{ } main, var search])
-        {
+        if (await scans.ServicesAsync(cancellationToken) is not var (scan, searchStopped))
             return null;
-        }
 
-        // The search also visits the services path, so the counts overlap.
-        ScanState<ServiceDescription> scan = search is null ? main with { IsComplete = false } : main with
-        {
-            Items = main.Items.Union(search.Items),
-            Visited = Math.Max(main.Visited, search.Visited),
-            Skipped = Math.Max(main.Skipped, search.Skipped),
-            IsComplete = main.IsComplete && search.IsComplete,
-        };
         JsonObject list = request.Path is { } path
             ? request.PageOf([.. scan.Items.Where(service => service.Path == path).SelectMany(static service => service.Instances)]).ToJson(Describe)
             : request.PageOf([.. scan.Items.Where(service => request.Matches(service.Name))]).ToJson(Describe);
         return new()
         {
             ["scan"] = ViewJson.Progress(scan),
-            ["root"] = _servicesPath.Value,
-            ["searchStopped"] = search?.IsTruncated == true,
+            ["root"] = scans.ServicesPath.Value,
+            ["searchStopped"] = searchStopped,
             ["list"] = list,
         };
     }
 
-    private static bool Matches(ViewRequest request, LockDescription queue) =>
-        request.Matches(queue.Path.Value) || queue.Contenders.Any(contender => request.Matches(contender.Identity));
+    /// <summary>The sort is stable, so equal locks stay in the order of their paths.</summary>
+    private static IEnumerable<LockDescription> Sort(IEnumerable<LockDescription> queues, string order) => order switch
+    {
+        "waiters" => queues.OrderByDescending(static queue => queue.Waiters.Count()),
+        "age" => queues.OrderBy(static queue => queue.Holders.FirstOrDefault() is { FencingToken: not 0 } holder ? holder.Since : DateTimeOffset.MaxValue),
+        _ => queues,
+    };
+
+    private static bool Matches(ViewRequest request, LockDescription queue) => request.Matches(queue.Path.Value)
+        || queue.Contenders.Any(contender => request.Matches(contender.Identity) || request.Matches(contender.Application ?? ""));
 
     private static JsonNode Describe(LockDescription queue) => new JsonObject
     {
@@ -72,16 +59,19 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         ["naming"] = queue.Naming.ToString(),
         ["holderCount"] = queue.Holders.Count(),
         ["waiterCount"] = queue.Waiters.Count(),
-        ["holders"] = ViewJson.List(queue.Holders.Take(ContendersInList).Select(Describe)),
-        ["waiters"] = ViewJson.List(queue.Waiters.Take(ContendersInList).Select(Describe)),
+        ["holders"] = ViewJson.List(queue.Holders.Take(ContendersInList).Select(holder => Describe(queue, holder))),
+        ["waiters"] = ViewJson.List(queue.Waiters.Take(ContendersInList).Select(waiter => Describe(queue, waiter))),
     };
 
-    private static JsonNode Describe(LockContender contender) => new JsonObject
+    private static JsonObject Describe(LockDescription queue, LockContender contender) => new()
     {
         ["path"] = contender.Path.Value,
-        ["identity"] = ViewJson.Clip(contender.Identity),
+        ["identity"] = ViewJson.Clip(ReleaseRequests.IdentityOf(contender)),
+        ["application"] = contender.Application is { } application ? ViewJson.Clip(application) : null,
         ["isHolder"] = contender.IsHolder,
         ["isShared"] = contender.Mode == LockMode.Shared,
+        ["canAsk"] = ReleaseRequests.CanAsk(queue, contender),
+        ["isAsked"] = ReleaseRequests.IsAsked(contender),
         ["session"] = contender.SessionId == 0 ? null : ViewJson.Hex(contender.SessionId),
         ["since"] = contender.Since.ToUnixTimeMilliseconds(),
         ["token"] = contender.FencingToken == 0 ? null : contender.FencingToken.ToString(CultureInfo.InvariantCulture),
@@ -107,39 +97,4 @@ internal sealed class RecipeViews(ZnodeReader reader, BackgroundWork work, Coord
         ["isEphemeral"] = entry.SessionId != 0,
         ["since"] = entry.Since.ToUnixTimeMilliseconds(),
     };
-
-    private static RecipeIndex<ServiceDescription> NewServiceIndex() =>
-        new(static report => report.Services, static (a, b) => a.Path.CompareTo(b.Path));
-
-    /// <summary>A server that hangs sends no events. The round trip makes the view age, so that viewers see that it is stale.</summary>
-    private async Task<ScanState<T>?> ConfirmedAsync<T>(Scan<T> scan, CancellationToken cancellationToken)
-    {
-        await reader.StatAsync(ZnodePath.Root, cancellationToken);
-        return await scan.GetAsync(cancellationToken);
-    }
-
-    private bool IsElection(LockDescription queue) =>
-        queue.Kind == RecipeKind.Election || (queue.Kind == RecipeKind.Mutex && Array.Exists(_electionPaths, queue.Path.IsAtOrBelow));
-
-    private Scan<LockDescription> ScanQueues(CancellationToken idle)
-    {
-        var index = new RecipeIndex<LockDescription>(
-            static report => report.Locks.Concat(report.Elections),
-            static (a, b) => (a.Path, a.Kind, a.Naming).CompareTo((b.Path, b.Kind, b.Naming)));
-        return new RecipeScan<LockDescription>(reader, ZnodePath.Root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
-    }
-
-    private Scan<ServiceDescription> ScanServices(CancellationToken idle) =>
-        new RecipeScan<ServiceDescription>(reader, _servicesPath, NewServiceIndex(), static _ => true, MaxInstanceBytes).Start(work, idle);
-
-    private Scan<ServiceDescription> SearchServices(CancellationToken idle) =>
-        new RecipeScan<ServiceDescription>(reader, ZnodePath.Root, NewServiceIndex(), MayBeOtherInstance, MaxInstanceBytes)
-        {
-            Limit = options.ServiceSearchLimit,
-        }.Start(work, idle);
-
-    /// <summary>Keeps the search from reading every value in the tree. Without its data, only a znode of a lock or an election is relevant.</summary>
-    private bool MayBeOtherInstance(Znode znode) => !znode.Path.IsAtOrBelow(_servicesPath)
-        && (znode.Path.Value.Contains("/services/", StringComparison.Ordinal)
-            || ((znode.Stat == default || znode.Stat.EphemeralOwner != 0) && !RecipeInspector.IsRelevant(znode)));
 }

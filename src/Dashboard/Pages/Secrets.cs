@@ -3,20 +3,27 @@ using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Keeps likely secrets out of lists, which are often on a shared screen. A viewer can still open the znode.</summary>
+/// <summary>Keeps secrets out of lists, which are often on a shared screen. A viewer can still ask for a value.</summary>
+/// <remarks>No list of names finds every secret. A value is therefore hidden unless its form shows that it is not one.</remarks>
 internal static partial class Secrets
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
-    [GeneratedRegex("passw|passphrase|pwd|secret|token|credential|connection.?string|keys?([/:]|$)", Options, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex SecretPath { get; }
+    /// <summary>A PIN has at least four digits.</summary>
+    private const int MaxShortLength = 3;
 
-    [GeneratedRegex(@"(password|pwd|secret|token|key|sig)""?\s{0,8}[=:]|://[^/@\s]{1,200}@|PRIVATE KEY|<masterKey", Options, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex SecretValue { get; }
+    /// <summary>A Boolean, a log level or a duration.</summary>
+    [GeneratedRegex(@"\A(true|false|trace|debug|information|warning|error|critical|none|([0-9]{1,3}\.)?[0-9]{1,2}:[0-5][0-9]:[0-5][0-9](\.[0-9]{1,7})?)\z", Options, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex Harmless { get; }
+
+    /// <summary>Under such a name, even a short value is hidden.</summary>
+    [GeneratedRegex("pass|pwd|secret|token|credential|key", Options, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex SecretName { get; }
 
     /// <param name="name">A path or a configuration key.</param>
     /// <param name="value">Its value.</param>
-    public static bool MayBeSecret(string name, string value) => SecretPath.IsMatch(name) || SecretValue.IsMatch(value);
+    public static bool MayBeSecret(string name, string value) =>
+        value.Length > 0 && !Harmless.IsMatch(value) && (value.Length > MaxShortLength || SecretName.IsMatch(name));
 
     /// <summary>The hash in a digest ACL allows guessing the password offline.</summary>
     public static string IdentityOf(Acl entry) =>

@@ -16,6 +16,12 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
 {
     public const int PageSize = 50;
 
+    /// <summary>The order of the list, or empty for its default.</summary>
+    public string Sort { get; init; } = "";
+
+    /// <summary>Whether the viewer asked for values that may be secrets.</summary>
+    public bool Reveal { get; init; }
+
     public static ViewRequest From(HttpRequest request)
     {
         string Query(string name) => request.Query[name].ToString();
@@ -26,7 +32,11 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
             Query("filter"),
             int.TryParse(Query("page"), NumberStyles.None, CultureInfo.InvariantCulture, out int page) ? page : 1,
             new(Query("text"), Query("values") == "true", Query("run")),
-            request.Query.ContainsKey("item") ? Query("item") : null);
+            request.Query.ContainsKey("item") ? Query("item") : null)
+        {
+            Sort = Query("sort"),
+            Reveal = Query("reveal") == "true",
+        };
     }
 
     public static ZnodePath ParsePath(string? path) => ZnodePath.Violation(path) is { } reason

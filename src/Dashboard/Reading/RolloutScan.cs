@@ -47,7 +47,7 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
             })),
     };
 
-    private int Count(RolloutState state) => Instances.Count(instance => instance.State == state);
+    public int Count(RolloutState state) => Instances.Count(instance => instance.State == state);
 }
 
 /// <summary>Follows the roots at, above and under a path. A pass reads each root's subtree, so large ones are checked less often.</summary>

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Dashboard.Tests;
+using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.Playwright;
 
@@ -44,6 +45,37 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
+    public async Task Locks_can_be_sorted_and_a_holder_can_be_asked_to_release()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.QueueAsync("/locks/a", "192.0.2.1");
+        await using IDistributedLockHandle handle = await site.Client.CreateLock("/locks/b").AcquireAsync();
+        await site.QueueAsync("/locks/b", "waiter");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "locks");
+
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = "Most waiters" }).ClickAsync();
+        await window.ShowsAsync($"Coordination.Browser.Tests {Environment.MachineName}/", "tbody tr:first-child");
+        await window.Button("Ask to release").First.ClickAsync();
+        await window.Button("Send request").ClickAsync();
+
+        await window.ShowsAsync("asked to release", "tbody tr:first-child");
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.ReleaseRequestedToken));
+    }
+
+    [Fact]
+    public async Task A_comparison_hides_values_until_the_viewer_asks_for_them()
+    {
+        await using Site site = await Site.StartAsync();
+        await new ConfigurationWriter(site.Client, "/config").SetAsync("Smtp:Pass", "hunter2");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "history");
+
+        await window.Button("Compare with revision 0").ClickAsync();
+        await window.ShowsAsync("Smtp:Pass = (hidden)", "dialog");
+        await window.Button("Show values").ClickAsync();
+        await window.ShowsAsync("Smtp:Pass = hunter2", "dialog");
+    }
+
+    [Fact]
     public async Task An_edit_is_validated_compared_and_guarded_against_a_concurrent_change()
     {
         await using Site site = await Site.WritableAsync();
@@ -57,7 +89,7 @@ public sealed class DashboardTests(Chromium chromium)
         await value.FillAsync("{\n  \"Vat\": 21\n}");
         await value.PressAsync("Escape");
         await site.Client.SetAsync("/config/app", "{\r\n  \"Vat\": 20\r\n}"u8.ToArray());
-        await site.CreateAsync("/config/other", "arrived");
+        await site.CreateAsync("/config/arrived", "1");
         await window.ShowsAsync("arrived");
         await Assertions.Expect(value).ToBeFocusedAsync();
 
@@ -108,17 +140,17 @@ public sealed class DashboardTests(Chromium chromium)
         await site.QueueAsync($"/locks/{name}", name);
         await site.QueueAsync($"/leaders/{name}", name, "latch-");
         await site.CreateAsync($"/config/{name}", name);
-        await site.CreateAsync($"/services/{name}/{name}", $$"""{"name":"{{name}}","address":"{{name}}","registrationTimeUTC":1}""");
+        await site.CreateAsync($"/services/{name}/{name}", $$"""{"name":"{{name}}","address":"{{name}}","registrationTimeUTC":1,"enabled":false}""");
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "znodes");
         await window.Page.SetViewportSizeAsync(360, 700);
 
         foreach (string route in (string[])
-            ["locks", "elections", "services", "configuration", "znodes?path=/config", "search?text=img", $"znodes?path=/config/{Uri.EscapeDataString(name)}"])
+            ["overview", "locks", "elections", "services", "configuration", "znodes?path=/config", "search?text=img", $"znodes?path=/config/{Uri.EscapeDataString(name)}"])
         {
             await window.GoAsync(route);
             await window.ShowsAsync($"{Markup}U+202Egpj.exe");
             Assert.DoesNotContain('\u202e', await window.Page.Locator("main").InnerTextAsync());
-            Assert.Equal(0, await window.Page.Locator("main img, #content button").CountAsync());
+            Assert.Equal(0, await window.Page.Locator("main img, #content button:not([aria-label^=Show])").CountAsync());
             await window.AssertFitsAsync();
         }
     }
@@ -134,6 +166,7 @@ public sealed class DashboardTests(Chromium chromium)
             """);
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "jobs");
         await window.Page.SetViewportSizeAsync(360, 700);
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = "Show the error" }).ClickAsync();
         await window.ShowsAsync("<img src=x> is full");
         await window.AssertFitsAsync();
 
@@ -159,6 +192,12 @@ public sealed class DashboardTests(Chromium chromium)
         await window.ShowsAsync("first");
         await site.Client.DeleteAsync(first.Path);
         await window.ShowsAsync("No locks found");
+        await using IDistributedLockHandle handle = await site.Client.CreateLock("/locks/b").AcquireAsync();
+        await window.Button("Ask to release").ClickAsync();
+        await window.Button("Send request").ClickAsync();
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.ReleaseRequestedToken));
+        await window.GoAsync("overview");
+        await window.ShowsAsync("No problems found");
         await window.GoAsync("services");
         await window.ShowsAsync("192.0.2.1:80");
         await window.GoAsync("znodes?path=/config/private");

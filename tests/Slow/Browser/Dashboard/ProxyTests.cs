@@ -41,6 +41,7 @@ public sealed class ProxyTests(Chromium chromium)
         await token.FillAsync("not the t\u00f6ken \u2019");
         await token.PressAsync("Enter");
         await window.ShowsAsync("not valid");
+        await ShopTourTests.SaveAsync(window.Page, "login", ColorScheme.Light);
         await token.FillAsync($" {site.Token} ");
         await token.PressAsync("Enter");
         await window.ShowsAsync("hunter2");

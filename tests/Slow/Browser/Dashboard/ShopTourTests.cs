@@ -35,7 +35,8 @@ public sealed class ShopTourTests(Chromium chromium)
 
         foreach ((string route, string expected, string name) in ((string, string, string)[])
         [
-            ("locks", "orders-7d9f-x2k4p", "locks"),
+            ("overview", "rejected the current values", "overview"),
+            ("locks?sort=waiters", "Orders web-1/412", "locks"),
             ("locks?path=/locks/inventory/sku-1042", "Waiting", "queue"),
             ("elections", "scheduler-0", "elections"),
             ("services", "2 of 3 available", "services"),
@@ -59,18 +60,8 @@ public sealed class ShopTourTests(Chromium chromium)
         await VisitAsync(window, "editor");
     }
 
-    private static async Task VisitAsync(DashboardWindow window, string name)
-    {
-        await window.Page.SetViewportSizeAsync(390, 800);
-        await window.AssertFitsAsync();
-        await SaveAsync(window.Page, $"{name}-phone", ColorScheme.Dark);
-        await window.Page.SetViewportSizeAsync(1180, name is "znodes" ? 460 : 620);
-        await window.AssertFitsAsync();
-        await SaveAsync(window.Page, name, name is "ensemble" ? ColorScheme.Dark : ColorScheme.Light);
-    }
-
     /// <summary>Saves each screenshot next to the test assembly for review, and replaces those that the docs use.</summary>
-    private static async Task SaveAsync(IPage page, string name, ColorScheme scheme)
+    internal static async Task SaveAsync(IPage page, string name, ColorScheme scheme)
     {
         if (!Chromium.SavesScreenshot)
             return;
@@ -83,16 +74,26 @@ public sealed class ShopTourTests(Chromium chromium)
             await File.WriteAllBytesAsync(published, image);
     }
 
+    private static async Task VisitAsync(DashboardWindow window, string name)
+    {
+        await window.Page.SetViewportSizeAsync(390, 800);
+        await window.AssertFitsAsync();
+        await SaveAsync(window.Page, $"{name}-phone", ColorScheme.Dark);
+        await window.Page.SetViewportSizeAsync(1180, name is "znodes" or "overview" ? 490 : 620);
+        await window.AssertFitsAsync();
+        await SaveAsync(window.Page, name, name is "ensemble" ? ColorScheme.Dark : ColorScheme.Light);
+    }
+
     private static async Task AddRecipesAsync(Site site)
     {
-        foreach (string pod in (string[])["7d9f-x2k4p", "7d9f-m8q1z", "7d9f-c5t7w", "7d9f-b3n6r", "7d9f-h9v2d"])
-            await site.QueueAsync("/locks/inventory/sku-1042", $"orders-{pod}");
-        await site.QueueAsync("/locks/billing/invoice-run", "billing-5c6b-j4s8f");
-        await site.QueueAsync("/locks/catalog", "search-0", "__READ__");
-        await site.QueueAsync("/locks/catalog", "search-1", "__READ__");
-        await site.QueueAsync("/locks/catalog", "importer-0", "__WRIT__");
-        await site.QueueAsync("/locks/payment-gateway/leases", "checkout-0", "lease-");
-        await site.QueueAsync("/locks/payment-gateway/leases", "checkout-1", "lease-");
+        foreach (string process in (string[])["web-1/412", "web-3/398", "web-2/405", "web-1/412", "web-4/377"])
+            await site.QueueAsync("/locks/inventory/sku-1042", $"{process} application=Orders");
+        await site.QueueAsync("/locks/billing/invoice-run", "batch-1/88 application=Billing");
+        await site.QueueAsync("/locks/catalog", "search-0/7 application=Search", "__READ__");
+        await site.QueueAsync("/locks/catalog", "search-1/7 application=Search", "__READ__");
+        await site.QueueAsync("/locks/catalog", "batch-2/91 application=Importer", "__WRIT__");
+        await site.QueueAsync("/locks/payment-gateway/leases", "web-2/530 application=Checkout", "lease-");
+        await site.QueueAsync("/locks/payment-gateway/leases", "web-3/544 application=Checkout", "lease-");
         await site.QueueKazooAsync("/analytics/nightly-export", "airflow-worker-2");
         await site.QueueKazooAsync("/analytics/nightly-export", "airflow-worker-5");
         for (int i = 0; i < 3; i++)
@@ -111,6 +112,10 @@ public sealed class ShopTourTests(Chromium chromium)
                 CreateKind.Ephemeral);
         }
 
+        await site.CreateAsync(
+            "/:config-status/%2Fconfig%2Forders/web-1",
+            """{"application":"Orders","host":"web-1","processId":412,"layout":0,"zxids":{"/":9223372036854775807},"rejection":"Vat is invalid."}""",
+            CreateKind.Ephemeral);
         await site.CreateAsync("/config/checkout", Settings);
         await site.CreateAsync("/config/orders/Prices/Vat", "19");
         await site.CreateAsync("/config/orders/Prices/Currency", "EUR");

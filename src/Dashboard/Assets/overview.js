@@ -1,0 +1,56 @@
+import { h } from './dom.js';
+import { age, count, number, text } from './format.js';
+import { link } from './route.js';
+import { badge, muted, table, title } from './widgets.js';
+
+const names = { ensemble: 'Ensemble', locks: 'Locks', services: 'Services', jobs: 'Jobs', configuration: 'Configuration' };
+
+export const overview = () => ({
+    source: 'overview',
+    worksOffline: true,
+    heading: () => title('Overview', 'What needs attention in the ensemble and in the applications that use it.'),
+    render: ({ areas }, { connected }) => {
+        const total = areas.reduce((sum, area) => sum + area.total, 0);
+        return [
+            verdict(areas, total),
+            h('div', { class: 'areas', key: 'areas' }, areas.map(area => tile(area, connected))),
+            total > 0 && h('div', { class: 'card', key: 'problems' }, problems(areas),
+                areas.filter(area => area.total > area.problems.length).map(area => h('p', { key: area.name },
+                    h('a', { href: pageOf(area) }, `${names[area.name]}: ${number(area.total - area.problems.length)} more`)))),
+        ];
+    },
+});
+
+const pageOf = area => link(area.name, { sort: area.name === 'locks' && area.total > 0 && 'waiters' });
+
+const toneOf = found => found.some(problem => problem.isSevere) ? 'bad' : 'warn';
+
+/** Good news needs every check to have finished. */
+function verdict(areas, total) {
+    const [label, tone] = total > 0 ? [`${count(total, 'problem')} found`, toneOf(areas.flatMap(area => area.problems))]
+        : !areas.every(area => area.isChecked) ? ['Not everything has been checked', '']
+        : [areas.some(area => area.note) ? 'No problems found in the znodes that could be checked' : 'No problems found', 'good'];
+    return h('p', { class: `note dot verdict ${tone}`, key: 'verdict', role: 'status' }, label);
+}
+
+function tile(area, connected) {
+    const [label, tone] = area.total > 0 ? [count(area.total, 'problem'), toneOf(area.problems)]
+        : area.isChecked ? ['OK', 'good']
+        : area.error || !connected ? ['Not checked', 'warn'] : ['Checking', ''];
+    return h('section', { class: 'card tile', key: area.name },
+        h('h2', null, h('a', { href: pageOf(area) }, names[area.name])),
+        h('div', null, badge(label, `dot ${tone}`)),
+        area.summary && h('div', null, area.summary),
+        (area.error ?? area.note) && muted(text(area.error ?? area.note, 500)));
+}
+
+const problems = areas => table('Problems', [['Subject', 'w30'], ['Area', 'w15'], ['Problem'], ['Duration', 'number w12']],
+    areas.flatMap(area => area.problems.map(problem => ({ area, ...problem }))).sort((a, b) => b.isSevere - a.isSevere).map(problem => ({
+        key: JSON.stringify([problem.area.name, problem.path, problem.subject]),
+        cells: [
+            h('a', { class: 'name', href: link(problem.area.name, { path: problem.path, item: problem.item }) }, text(problem.subject)),
+            badge(names[problem.area.name], `dot ${toneOf([problem])}`),
+            text(problem.text, 500),
+            age(problem.since),
+        ],
+    })));

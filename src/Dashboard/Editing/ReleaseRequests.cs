@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Asks one holder to release its lock, with the signal of Curator's <c>Revoker</c>.</summary>
+/// <remarks>
+/// <see cref="IDistributedLock.RequestReleaseAsync"/> asks the current holder, which may no longer be the one that the viewer chose.
+/// </remarks>
+/// <param name="reader">Reads the lock.</param>
+/// <param name="isElection">Identifies elections, in which a participant's data is its ID and must stay as it is.</param>
+/// <param name="logger">Records who asked whom.</param>
+/// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
+internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, bool> isElection, ILogger logger, Action invalidate)
+{
+    private const string Signal = "__REVOKE__";
+
+    /// <summary>Semaphores and kazoo have no release requests. A holder that names its application uses this library.</summary>
+    public static bool CanAsk(LockDescription queue, LockContender contender) =>
+        contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
+        && (queue.Naming != ContenderNaming.Kazoo || contender.Application is not null);
+
+    /// <summary>Whether the znode has a request. This library removes the request when the holder has seen it.</summary>
+    public static bool IsAsked(LockContender contender) => contender.Identity.StartsWith(Signal, StringComparison.Ordinal);
+
+    public static string IdentityOf(LockContender contender) => IsAsked(contender) ? contender.Identity[Signal.Length..].TrimStart() : contender.Identity;
+
+    /// <summary>The path of the change is the holder's znode, and <see cref="ZnodeChange.Created"/> is its fencing token.</summary>
+    public async Task<JsonObject> SendAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        Znode? znode = change.Path.IsRoot ? null : await reader.Client.TryGetAsync(change.Path, cancellationToken);
+        if (znode is null || znode.Stat.Czxid.ToString(CultureInfo.InvariantCulture) != change.Created)
+            throw new RefusalException(StatusCodes.Status409Conflict, "This holder no longer has the lock. Nothing was sent.");
+
+        LockContender holder = await FindHolderAsync(znode, cancellationToken)
+            ?? throw new RefusalException(StatusCodes.Status409Conflict, "This znode is not a lock holder that can receive the request. Nothing was sent.");
+
+        // Curator accepts only the signal alone. This library also accepts it as a prefix, which keeps the holder's identity visible.
+        bool mayBeCurator = holder.Application is null && znode.Path.Name.StartsWith("_c_", StringComparison.Ordinal);
+        byte[] data = mayBeCurator ? Encoding.UTF8.GetBytes(Signal) : [.. Encoding.UTF8.GetBytes(IsAsked(holder) ? "" : Signal + " "), .. znode.Data.Span];
+        try
+        {
+            await reader.Client.SetAsync(znode.Path, data, znode.Stat.Version, cancellationToken);
+            logger.ZnodeChanged(change.User, "requested the release of", znode.Path.Value);
+            return [];
+        }
+        finally
+        {
+            invalidate();
+        }
+    }
+
+    /// <summary>The names of the other contenders are enough to place them in the queue.</summary>
+    private async Task<LockContender?> FindHolderAsync(Znode znode, CancellationToken cancellationToken)
+    {
+        Znode? parent = await reader.StatAsync(znode.Path.Parent, cancellationToken);
+        IReadOnlyList<string> names = await reader.ListAsync(znode.Path.Parent, parent?.Stat.NumChildren ?? 0, cancellationToken) ?? [];
+        IEnumerable<Znode> queued = TreeWalk.Children(znode.Path.Parent, names)
+            .Select(path => path == znode.Path ? znode : new(path, ReadOnlyMemory<byte>.Empty, Stat: default));
+        return (
+            from queue in RecipeInspector.Recognize(queued).Locks
+            where !isElection(queue)
+            from holder in queue.Holders
+            where holder.Path == znode.Path && CanAsk(queue, holder)
+            select holder).FirstOrDefault();
+    }
+}

@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Something that needs attention.</summary>
+/// <param name="Subject">The server, lock, service, job or configuration root.</param>
+/// <param name="Text">What is wrong with it.</param>
+/// <param name="IsSevere">Whether something has failed, rather than being slow or degraded.</param>
+internal sealed record Problem(string Subject, string Text, bool IsSevere)
+{
+    /// <summary>The path parameter of the page with the details, or null.</summary>
+    public string? Path { get; init; }
+
+    /// <summary>The item parameter of that page, or null.</summary>
+    public string? Item { get; init; }
+
+    /// <summary>When the problem began, or null if that is not known.</summary>
+    public DateTimeOffset? Since { get; init; }
+}
+
+/// <summary>The outcome of one health check.</summary>
+/// <param name="Summary">What was checked.</param>
+/// <param name="Problems">What was found.</param>
+/// <param name="IsChecked">Whether the check has finished.</param>
+/// <param name="Note">What the check had to leave out, or null.</param>
+internal sealed record AreaHealth(string Summary, IReadOnlyList<Problem> Problems, bool IsChecked = true, string? Note = null)
+{
+    private const int MaxListed = 10;
+
+    public JsonObject ToJson() => new()
+    {
+        ["summary"] = Summary,
+        ["isChecked"] = IsChecked,
+        ["note"] = Note,
+        ["total"] = Problems.Count,
+        ["problems"] = ViewJson.List(Problems.OrderByDescending(static problem => problem.IsSevere)
+            .ThenBy(static problem => problem.Since ?? DateTimeOffset.MaxValue)
+            .Take(MaxListed)
+            .Select(static problem => new JsonObject
+            {
+                ["subject"] = ViewJson.Clip(problem.Subject),
+                ["text"] = problem.Text,
+                ["isSevere"] = problem.IsSevere,
+                ["path"] = problem.Path,
+                ["item"] = problem.Item,
+                ["since"] = problem.Since?.ToUnixTimeMilliseconds(),
+            })),
+    };
+}

@@ -1,0 +1,127 @@
+using System.Globalization;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The rules of the overview. A check returns null while it has no result.</summary>
+internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans, ScheduledJobManager jobs, BackgroundWork work)
+{
+    private const int MaxLag = 10_000;
+
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(14);
+
+    private readonly IdleCache<Scan<RootStatus>> _rollouts = new(work, capacity: 1);
+
+    public async Task<AreaHealth?> EnsembleAsync(CancellationToken cancellationToken)
+    {
+        EnsembleStatus status = await client.GetEnsembleStatusAsync(EnsembleView.Probe, cancellationToken);
+        int reporting = status.Servers.Count(static server => server.Role != ServerRole.Unreachable);
+
+        // The session works, so the servers are up and only refuse to report.
+        if (reporting == 0 && client.ConnectionProblem is null)
+            throw new RefusalException(status: 503, $"No server reports its status. {status.Servers.Select(static server => server.Problem).FirstOrDefault()}");
+
+        List<Problem> problems = status.HasQuorum ? [] : [new("Quorum", "No server accepts writes.", IsSevere: true)];
+        problems.AddRange(status.Servers.Select(Check).OfType<Problem>());
+        return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting", problems);
+    }
+
+    public async Task<AreaHealth?> LocksAsync(CancellationToken cancellationToken)
+    {
+        if (await scans.QueuesAsync(cancellationToken) is not { } scan)
+            return null;
+
+        // The participants of an election are meant to wait.
+        LockDescription[] locks = [.. scan.Items.Where(queue => !scans.IsElection(queue))];
+        string summary = $"{Count(locks.Length, "lock")}, {Count(locks.Sum(static queue => queue.Waiters.Count()), "waiter")}";
+        return new(summary, [.. locks.Select(Check).OfType<Problem>()], scan.IsComplete, Gaps(scan));
+    }
+
+    public async Task<AreaHealth?> ServicesAsync(CancellationToken cancellationToken) =>
+        await scans.ServicesAsync(cancellationToken) is var (scan, searchStopped)
+            ? new(
+                $"{Count(scan.Items.Count, "service")}, {Count(scan.Items.Sum(static service => service.Instances.Count), "instance")}",
+                [.. scan.Items.Select(Check).OfType<Problem>()],
+                scan.IsComplete,
+                Gaps(scan with { IsTruncated = scan.IsTruncated || searchStopped }))
+            : null;
+
+    public async Task<AreaHealth?> JobsAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ScheduledJobStatus> all = await jobs.ListAsync(cancellationToken);
+        return new($"{Count(all.Count, "job")}, {all.Count(static job => job.IsPaused)} paused", [.. all.Select(Check).OfType<Problem>()]);
+    }
+
+    public async Task<AreaHealth?> ConfigurationAsync(CancellationToken cancellationToken) =>
+        await _rollouts.GetOrAdd(ZnodePath.Root, idle => new RolloutScan(client, ZnodePath.Root).Start(work, idle)).GetAsync(cancellationToken) is { } scan
+            ? new(
+                $"{Count(scan.Items.Sum(static root => root.Instances.Count), "instance")} reporting",
+                [.. scan.Items.Select(Check).OfType<Problem>()],
+                scan.IsComplete,
+                Gaps(scan))
+            : null;
+
+    private static Problem? Check(EnsembleServer server) => server switch
+    {
+        { Role: ServerRole.Unreachable or ServerRole.NotServing } => new(server.Address, server.Problem ?? "The server is not serving.", IsSevere: true),
+        { Role: ServerRole.ReadOnly } => new(server.Address, "The server has no leader and serves only reads.", IsSevere: true),
+        { Lag: > MaxLag and long lag } => new(server.Address, $"The server is {Count(lag, "transaction")} behind the leader.", IsSevere: false),
+        { CertificateExpiry: { } expiry } when expiry - DateTimeOffset.UtcNow < CertificateNotice =>
+            new(server.Address, $"The server's certificate expires on {expiry.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}.", IsSevere: false),
+        _ => null,
+    };
+
+    private static Problem? Check(LockDescription queue)
+    {
+        // A contender that may not be read has no time.
+        if (queue.Waiters.FirstOrDefault(static waiter => waiter.FencingToken != 0) is not { } first || DateTimeOffset.UtcNow - first.Since < LongWait)
+            return null;
+
+        string holder = queue.Holders.FirstOrDefault() is { } known ? $"{known.Application} {ReleaseRequests.IdentityOf(known)}".Trim() : "";
+        string text = $"{Count(queue.Waiters.Count(), "client")} waiting{(holder.Length > 0 ? $" for {ViewJson.Clip(holder)}" : "")}.";
+        return new(queue.Path.Value, text, IsSevere: false) { Path = queue.Path.Value, Since = first.Since };
+    }
+
+    private static Problem? Check(ServiceDescription service) =>
+        service.Instances.Count(static instance => instance.IsAvailable) is var available && available < service.Instances.Count
+            ? new(service.Name, $"{available} of {Count(service.Instances.Count, "instance")} available.", IsSevere: available == 0) { Path = service.Path.Value }
+            : null;
+
+    private static Problem? Check(ScheduledJobStatus job)
+    {
+        ScheduledJobRun? last = job.Runs.FirstOrDefault(static run => run.Outcome is not (ScheduledJobOutcome.Running or ScheduledJobOutcome.Interrupted));
+        Problem? problem = job switch
+        {
+            { Problem: { } unreadable } => new(job.Name, unreadable, IsSevere: false),
+            { IsPaused: true } => null,
+            { Instances: 0 } => new(job.Name, "No running instance has this job.", IsSevere: true),
+            _ when last is { Outcome: not ScheduledJobOutcome.Succeeded } =>
+                new(job.Name, $"The last attempt did not succeed ({last.Outcome}).", IsSevere: true) { Since = last.StartTime },
+            { NextRun: { } due, Runs: not [{ Outcome: ScheduledJobOutcome.Running }, ..] } when DateTimeOffset.UtcNow - due > LongWait =>
+                new(job.Name, "The run is overdue.", IsSevere: false) { Since = due },
+            _ => null,
+        };
+        return problem is null ? null : problem with { Item = job.Name };
+    }
+
+    private static Problem? Check(RootStatus root)
+    {
+        int rejected = root.Count(RolloutState.Rejected);
+        int unknown = root.Count(RolloutState.Unknown);
+        string? text = rejected > 0 ? $"{Count(rejected, "instance")} rejected the current values."
+            : unknown > 0 ? $"{Count(unknown, "instance")} did not confirm the current values."
+            : root.Problem;
+        return text is null ? null : new(root.Root.Value, text, IsSevere: rejected > 0) { Path = root.Root.Value };
+    }
+
+    private static string? Gaps<T>(ScanState<T> scan) =>
+        scan.IsTruncated ? "The scan stopped at its limit, so not everything was checked."
+        : scan.Skipped > 0 ? $"{Count(scan.Skipped, "znode")} skipped (no permission, or too many children)."
+        : null;
+
+    private static string Count(long number, string noun) => string.Create(CultureInfo.InvariantCulture, $"{number:N0} {noun}{(number == 1 ? "" : "s")}");
+}

@@ -1,0 +1,36 @@
+using System.Text.Json.Nodes;
+using Coordination.Client;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Combines the health checks. Each has a read of its own, so that one that waits or fails does not hide the others.</summary>
+internal sealed class OverviewView(ICoordinationClient client, HealthChecks checks, BackgroundWork work)
+{
+    private const string Ensemble = "ensemble";
+
+    private static readonly TimeSpan ReuseFor = TimeSpan.FromMilliseconds(800);
+    private static readonly TimeSpan StaleAfter = TimeSpan.FromSeconds(5);
+
+    private readonly IdleCache<SharedRead> _reads = new(work, int.MaxValue);
+
+    public async Task<JsonObject?> ReadAsync() => new()
+    {
+        ["areas"] = ViewJson.List(await Task.WhenAll(
+            ReadAsync(Ensemble, checks.EnsembleAsync),
+            ReadAsync("locks", checks.LocksAsync),
+            ReadAsync("services", checks.ServicesAsync),
+            ReadAsync("jobs", checks.JobsAsync),
+            ReadAsync("configuration", checks.ConfigurationAsync))),
+    };
+
+    /// <summary>An old result is not shown, because it must not pass for good news. Only the ensemble is checked without a session.</summary>
+    private async Task<JsonObject> ReadAsync(string name, Func<CancellationToken, Task<AreaHealth?>> check)
+    {
+        ReadResult? result = await _reads.GetOrAdd(name, idle => new(work, async token => (await check(token))?.ToJson(), ReuseFor, idle)).GetAsync();
+        bool isCurrent = result?.Age < StaleAfter && (name == Ensemble || client.ConnectionProblem is null);
+        JsonObject area = isCurrent && result?.Json is { } json ? JsonNode.Parse(json)!.AsObject() : new AreaHealth("", [], IsChecked: false).ToJson();
+        area["name"] = name;
+        area["error"] = result?.Error;
+        return area;
+    }
+}
