@@ -13,8 +13,8 @@ public static class CoordinationResourceBuilderExtensions
 {
     /// <summary>Adds a Coordination server that runs in the AppHost's process and listens on 127.0.0.1. It needs no container.</summary>
     /// <remarks>
-    /// The data is temporary unless you call <see cref="WithDataDirectory"/>. When the application is published, no server is deployed:
-    /// the connection string comes from the parameter <c>&lt;name&gt;-servers</c>.
+    /// The resource links to a dashboard of the server. The data is temporary unless you call <see cref="WithDataDirectory"/>. When the
+    /// application is published, no server is deployed: the connection string comes from the parameter <c>&lt;name&gt;-servers</c>.
     /// </remarks>
     /// <param name="builder">The application builder.</param>
     /// <param name="name">The name of the resource, which is also the name of the connection string in projects that reference it.</param>

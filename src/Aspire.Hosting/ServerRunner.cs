@@ -21,6 +21,7 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
     private readonly ILoggerFactory _loggers;
     private readonly SemaphoreSlim _transition = new(1, 1);
     private TemporaryData? _temporary;
+    private DashboardHost? _dashboard;
     private volatile EmbeddedServer? _server;
     private bool _hasRun;
     private bool _isDisposed;
@@ -85,6 +86,8 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
         try
         {
             _isDisposed = true;
+            if (Interlocked.Exchange(ref _dashboard, null) is { } dashboard)
+                await dashboard.DisposeAsync();
             if (Interlocked.Exchange(ref _server, null) is { } server)
                 await server.DisposeAsync();
         }
@@ -116,13 +119,14 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
             if (isFirst && _temporary is null)
                 await ExpireEarlierSessionsAsync(server);
             _address.Set(server.ConnectionString);
+            UrlSnapshot[] links = await StartDashboardAsync(server);
             await _notifications.PublishUpdateAsync(_resource, snapshot => snapshot with
             {
                 State = KnownResourceStates.Running,
                 StartTimeStamp = DateTime.UtcNow,
                 StopTimeStamp = null,
                 ExitCode = null,
-                Urls = [new("tcp", $"tcp://{server.ConnectionString}", IsInternal: false)],
+                Urls = [.. links, new("tcp", $"tcp://{server.ConnectionString}", IsInternal: false)],
                 Properties =
                 [
                     .. snapshot.Properties.Where(static property => property.Name != CustomResourceKnownProperties.Source),
@@ -135,6 +139,22 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
         finally
         {
             _transition.Release();
+        }
+    }
+
+    /// <summary>The dashboard keeps running while the server is stopped, so that an open page shows the outage.</summary>
+    /// <returns>Its link, or none if it cannot start. The server does not depend on it.</returns>
+    private async Task<UrlSnapshot[]> StartDashboardAsync(EmbeddedServer server)
+    {
+        try
+        {
+            _dashboard ??= await DashboardHost.StartAsync(server.ConnectionString, new ResourceLoggerProvider(_logger));
+            return [new("dashboard", _dashboard.Link, IsInternal: false) { DisplayProperties = new("Dashboard", SortOrder: 1) }];
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            Report("Cannot start the dashboard.", e);
+            return [];
         }
     }
 

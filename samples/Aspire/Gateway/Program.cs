@@ -1,4 +1,5 @@
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
+builder.AddTelemetry();
 builder.AddCoordinationClient("zk").AddServiceDiscovery(options => options.AllowMixedSchemes = false);
 builder.Services.AddReverseProxy()
     .LoadFromConfig(builder.Configuration.GetSection("ReverseProxy"))

@@ -1,6 +1,7 @@
 using Stock;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
+builder.AddTelemetry();
 
 // The registration includes both endpoints of appsettings.json: the main HTTP port, and the HTTP/2 port named "grpc".
 builder.AddCoordinationClient("zk").AddServiceDiscovery().AddServiceRegistration("stock");
