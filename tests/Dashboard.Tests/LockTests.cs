@@ -4,7 +4,9 @@ using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
@@ -36,9 +38,13 @@ public sealed class LockTests
     public async Task A_holder_shows_its_application_and_receives_a_request_to_release(ContenderNaming naming)
     {
         await using Site site = await Site.StartAsync(
-            static options => options.WritePolicy = Site.Everyone,
-            services: (services, _) => services.AddCoordination(static _ => { }).AddLocks(configure: options => options.Naming = naming));
-        site.App.Environment.ApplicationName = "Order service";
+            static _ => { },
+            static app =>
+            {
+                app.Services.GetRequiredService<IHostEnvironment>().ApplicationName = "Order service";
+                app.MapCoordinationDashboard(configure: static options => options.WritePolicy = Site.Everyone);
+            },
+            (services, _) => services.AddCoordination(static _ => { }).AddLocks(configure: options => options.Naming = naming));
         await using IDistributedLockHandle handle = await site.App.Services.GetRequiredService<IDistributedLockProvider>().CreateLock("stock").AcquireAsync();
         JsonNode holder = (await site.ViewAsync("locks"))["list"]!["items"]![0]!["holders"]![0]!;
         string described = $"Order service {Environment.MachineName}/{Environment.ProcessId}";
