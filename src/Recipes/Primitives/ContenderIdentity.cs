@@ -38,9 +38,17 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
     {
         (string owner, string? traceParent) = SplitTrace(text);
         int space = owner.LastIndexOf(' ');
-        bool isNamed = space >= 0 && owner.AsSpan(space).StartsWith(ApplicationPrefix, StringComparison.Ordinal);
+        bool isNamed = space >= 0 && owner.AsSpan(space).StartsWith(ApplicationPrefix, StringComparison.Ordinal)
+            && EndsWithProcessId(owner.AsSpan(0, space));
         application = isNamed ? Uri.UnescapeDataString(owner[(space + ApplicationPrefix.Length)..]) : null;
         return (isNamed ? owner[..space] : owner, traceParent);
+    }
+
+    /// <summary>Only the default identity is followed by a name. An identity from the options must be read back whole.</summary>
+    private static bool EndsWithProcessId(ReadOnlySpan<char> identity)
+    {
+        int last = identity.LastIndexOfAnyExceptInRange('0', '9');
+        return last >= 0 && last < identity.Length - 1 && identity[last] == '/';
     }
 
     private static (string Owner, string? TraceParent) SplitTrace(string text)

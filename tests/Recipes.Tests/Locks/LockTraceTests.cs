@@ -51,4 +51,17 @@ public sealed class LockTraceTests : IAsyncDisposable
         Assert.Equal(("my own name", null), ContenderIdentity.Read("my own name"));
         Assert.Equal("x"u8.ToArray(), new ContenderIdentity("x").Data(activity: null).ToArray());
     }
+
+    [Theory]
+    [InlineData("web-1/412 application=Order%20service", "web-1/412", "Order service")]
+    [InlineData("__REVOKE__ web-1/412 application=Orders", "__REVOKE__ web-1/412", "Orders")]
+    [InlineData("host=web-1 application=orders", "host=web-1 application=orders", null)]
+    [InlineData("eu/ application=orders", "eu/ application=orders", null)]
+    [InlineData("412 application=orders", "412 application=orders", null)]
+    public void An_application_name_is_split_only_from_a_default_identity(string data, string identity, string? application)
+    {
+        (string read, _) = ContenderIdentity.Read(data, out string? name);
+
+        Assert.Equal((identity, application), (read, name));
+    }
 }
