@@ -1,0 +1,244 @@
+using System.Net;
+using System.Text.Json;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Backups;
+
+/// <summary>Slips around a full restore, with server processes.</summary>
+public sealed class RestoreProcessTests : IAsyncLifetime
+{
+    private const string Password = "secret";
+    private const string Waits = "does not vote until";
+    private const int Nobody = 65534;
+
+    private readonly TestTool _tool = new();
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        // The source of every restore. Its short sessions keep the hold short.
+        await using OwnServer server = await OwnServer.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Stop);
+        await Eventually.HoldsAsync(
+            async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
+            Hang.Limit, static () => "the source has no data", Stop);
+    }
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Fact]
+    public async Task An_emptied_member_that_joins_again_does_not_elect_a_leader_without_acknowledged_writes()
+    {
+        await using ProgramEnsemble ensemble = CreateEnsemble(("db.autocreate", "no"), ("maxSessionTimeout", "5000"));
+        (ProgramMember first, ProgramMember second, ProgramMember third) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+        string snapshot = await RestoreAsync(first.DataDirectory);
+        await JoinAsync(snapshot, second, third);
+        ensemble.StartAll();
+        await ensemble.ServesAsync(Stop);
+
+        // The restored member misses the write, and then the disk of one member that has it is lost.
+        await first.KillAsync();
+        await ensemble.ServesAsync(Stop);
+        await CreateAsync(ensemble.ConnectionString, "/acknowledged");
+        await Task.WhenAll(second.KillAsync(), third.KillAsync());
+        Directory.Delete(Path.Combine(second.DataDirectory, "version-2"), recursive: true);
+        await JoinAsync(snapshot, second);
+
+        await AssertNoLeaderAsync(first, second);
+        third.Start();
+        await ensemble.ServesAsync(Stop);
+        await _tool.SucceedAsync("stat", "/acknowledged", "--server", second.ConnectionString);
+    }
+
+    [Fact]
+    public async Task Joined_members_elect_only_with_the_restored_member()
+    {
+        await using ProgramEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "5000"));
+        string snapshot = await RestoreAsync(ensemble.Members[0].DataDirectory);
+        await JoinAsync(snapshot, [.. ensemble.Members]);
+
+        await AssertNoLeaderAsync(ensemble.Members[1], ensemble.Members[2]);
+        ensemble.Members[0].Start();
+
+        Assert.Equal(1, (await ensemble.ServesAsync(Stop)).Id);
+    }
+
+    [Fact]
+    public async Task A_standalone_server_refuses_a_joined_directory()
+    {
+        await _tool.SucceedAsync("restore", await RestoreAsync("first"), "--join", "--data-dir", "joined");
+
+        InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(
+            async () => await (await OwnServer.StartAsync(Standalone("joined"), Stop)).DisposeAsync());
+
+        Assert.Contains("fencing tokens", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_old_logs_of_a_separate_log_directory_remain_restorable(bool readsConfiguration)
+    {
+        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
+            new() { Kinds = [MemberKind.Own], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Stop);
+        ProgramMember member = ensemble.Members[0];
+        await CreateAsync(member.ConnectionString, "/undo");
+        Assert.True(await member.StopAsync());
+
+        string[] target = readsConfiguration ? ["--config", member.ConfigurationFile] : ["--data-dir", member.DataDirectory];
+        JsonElement result = (await _tool.SucceedAsync(["restore", "source", .. target, "--overwrite", "--json"])).Json;
+        string previous = result.GetProperty("movedAside")[0].GetString()!;
+        string logs = Path.Combine(member.LogDirectory, Path.GetFileName(previous));
+        Assert.Equal(readsConfiguration, Directory.Exists(logs));
+        member.Start();
+        await ensemble.ServesAsync(Stop);
+
+        await _tool.SucceedAsync("restore", previous, "--log-dir", logs, "--data-dir", "undone", "--skip-running-check");
+        await using OwnServer undone = await OwnServer.StartAsync(Standalone("undone"), Stop);
+        Assert.Contains($"Node count: {result.GetProperty("znodes").GetInt32()}\n", await undone.AskAsync("srvr", Stop), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_restore_over_HTTP_keeps_the_previous_data()
+    {
+        int port = LoopbackPort.Free();
+        await using OwnServer server = await OwnServer.StartAsync(Standalone("data", Admin(port)), Stop);
+        await _tool.SucceedAsync(["backup", "empty.snapshot", .. Superuser(port)]);
+        await CreateAsync(server.ConnectionString, "/undo");
+
+        using HttpClient http = new();
+        http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"digest super:{Password}");
+        using ByteArrayContent backup = new(await File.ReadAllBytesAsync(_tool.Directory.Combine("empty.snapshot"), Stop));
+        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://127.0.0.1:{port}/commands/restore"), backup, Stop);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+
+        string previous = Assert.Single(Directory.GetDirectories(server.DataDirectory, "before-restore-*"));
+        await _tool.SucceedAsync(["end-hold", "--yes", .. Superuser(port)]);
+        await _tool.SucceedAsync("restore", previous, "--subtree", "/undo", "--server", server.ConnectionString);
+        await _tool.SucceedAsync("stat", "/undo", "--server", server.ConnectionString);
+    }
+
+    [Fact]
+    public async Task A_long_hold_is_reported_and_an_authorized_operator_can_end_it_on_a_follower()
+    {
+        int port = LoopbackPort.Free();
+        await using ProgramEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "60000000"));
+        ProgramMember follower = ensemble.Members[1];
+        follower.WriteConfiguration();
+        await File.AppendAllLinesAsync(follower.ConfigurationFile, Admin(port).Select(static setting => $"{setting.Key}={setting.Value}"), Stop);
+        await JoinAsync(await RestoreAsync(ensemble.Members[0].DataDirectory), follower, ensemble.Members[2]);
+        ensemble.StartAll();
+        await ensemble.ServesAsync(Stop);
+        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        string[] servers = ["--server", ensemble.ConnectionString];
+
+        await Eventually.HoldsAsync(async () => await ReadinessAsync(http) is not null, Hang.Limit, ensemble.ToString, Stop);
+        Assert.Contains("restore", await ReadinessAsync(http), StringComparison.Ordinal);
+        await follower.Process.WaitForTextAsync("no session opens for up to 16:", Hang.Limit, Stop);
+        Assert.Matches(@"zk_restore_hold_remaining_ms\t(59|60)\d{6}\n", await follower.AskAsync("mntr", Stop));
+        (await _tool.RunAsync(["status", .. servers])).Expect(ExitCodes.CheckFailed, "end-hold");
+        CommandResult doctor = (await _tool.RunAsync(["doctor", .. servers])).Expect(ExitCodes.CheckFailed);
+        Assert.Contains("end-hold", doctor.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("credentials", doctor.Output, StringComparison.Ordinal);
+
+        (await _tool.RunAsync("end-hold", "--yes", "--admin", $"127.0.0.1:{port}")).Expect(ExitCodes.AccessDenied);
+        (await _tool.RunAsync(["end-hold", .. Superuser(port)])).Expect(ExitCodes.Declined);
+        http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"digest super:{Password}");
+        using HttpResponseMessage unconfirmed = await http.PostAsync(new Uri("commands/end_restore_hold", UriKind.Relative), null, Stop);
+        Assert.Equal(HttpStatusCode.BadRequest, unconfirmed.StatusCode);
+
+        Assert.True((await _tool.SucceedAsync(["end-hold", "--yes", "--json", .. Superuser(port)])).Json.GetProperty("ended").GetBoolean());
+        await Eventually.HoldsAsync(async () => await ReadinessAsync(http) == "OK\n", Hang.Limit, ensemble.ToString, Stop);
+        await _tool.SucceedAsync(["stat", "/key", .. servers]);
+    }
+
+    [Fact]
+    public async Task A_restore_by_root_gives_every_new_file_the_owner_of_the_directory()
+    {
+        LinuxOnly.Require();
+        string data = _tool.Directory.Combine("source");
+        Assert.SkipUnless(UnixOwner.TrySet(data, Nobody, Nobody), "Only root can give files to another user.");
+        File.Delete(Path.Combine(data, "coordination.lock"));
+        foreach (string path in Directory.GetFileSystemEntries(data, "*", SearchOption.AllDirectories))
+            Assert.True(UnixOwner.TrySet(path, Nobody, Nobody));
+
+        await _tool.SucceedAsync("restore", "source", "--data-dir", "source", "--overwrite");
+        await _tool.SucceedAsync("restore", Directory.GetDirectories(data, "before-*")[0], "--data-dir", "source/new", "--data-log-dir", "logs");
+
+        Assert.All(
+            [.. Directory.GetFileSystemEntries(data, "*", SearchOption.AllDirectories), _tool.Directory.Combine("logs/version-2")],
+            static (string path) => Assert.Equal((Nobody, Nobody), UnixOwner.Of(path)));
+    }
+
+    private static Dictionary<string, string> Settings(params (string Key, string Value)[] settings) =>
+        settings.ToDictionary(static setting => setting.Key, static setting => setting.Value);
+
+    private static ProgramEnsemble CreateEnsemble(params (string Key, string Value)[] settings) =>
+        ProgramEnsemble.Create(new() { Configuration = Settings(settings) });
+
+    private static (string Key, string Value)[] Admin(int port) =>
+    [
+        ("admin.enableServer", "true"), ("admin.serverAddress", "127.0.0.1"), ("admin.serverPort", $"{port}"),
+        ("DigestAuthenticationProvider.superDigest", DigestIdentity.Create("super", Password)),
+    ];
+
+    /// <returns>The answer of the readiness probe, or null while the AdminServer does not listen.</returns>
+    private static async Task<string?> ReadinessAsync(HttpClient http)
+    {
+        try
+        {
+            using HttpResponseMessage response = await http.GetAsync(new Uri("health/ready", UriKind.Relative), Stop);
+            return await response.Content.ReadAsStringAsync(Stop);
+        }
+        catch (HttpRequestException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Starts two of three members. They hear each other, and the second reports that it is still waiting.</summary>
+    private static async Task AssertNoLeaderAsync(ProgramMember other, ProgramMember joined)
+    {
+        other.Start();
+        joined.Start();
+        await Eventually.HoldsAsync(
+            async () => await joined.ModeAsync(Stop) is not null || (joined.Process.Output + joined.Process.Error).Contains(Waits, StringComparison.Ordinal),
+            Hang.Limit, joined.ToString, Stop);
+        Assert.Null(await joined.ModeAsync(Stop));
+        Assert.Null(await other.ModeAsync(Stop));
+    }
+
+    private static async Task CreateAsync(string servers, string path)
+    {
+        await using CoordinationClient client = TestClient.Create(servers);
+        await Eventually.HoldsAsync(
+            async () => await Record.ExceptionAsync(async () => await client.CreateOrSetAsync(path, new byte[1], Stop)) is null,
+            Hang.Limit, () => $"{path} was not written", Stop);
+    }
+
+    private string[] Superuser(int port)
+    {
+        File.WriteAllText(_tool.Directory.Combine("password"), Password);
+        return ["--admin", $"127.0.0.1:{port}", "--user", "super", "--password-file", "password"];
+    }
+
+    private ServerProcessOptions Standalone(string directory, params (string Key, string Value)[] settings) =>
+        new() { DataDirectory = _tool.Directory.Combine(directory), Configuration = Settings(settings) };
+
+    /// <returns>A copy of the snapshot for the other members.</returns>
+    private async Task<string> RestoreAsync(string directory)
+    {
+        string snapshot = (await _tool.SucceedAsync("restore", "source", "--data-dir", directory, "--json")).Json.GetProperty("snapshot").GetString()!;
+        string copy = _tool.Directory.Combine(Path.GetFileName(snapshot));
+        File.Copy(snapshot, copy);
+        return copy;
+    }
+
+    private async Task JoinAsync(string snapshot, params ProgramMember[] members)
+    {
+        foreach (ProgramMember member in members)
+            await _tool.SucceedAsync("restore", snapshot, "--join", "--data-dir", member.DataDirectory, "--overwrite");
+    }
+}

@@ -1,0 +1,94 @@
+using Coordination.Client;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Backups;
+
+/// <summary>A queue that was restored or imported accepts new items, and they sort after the old ones.</summary>
+public sealed class SequenceCounterTests : IAsyncLifetime
+{
+    private readonly TestTool _tool = new();
+    private ServerProcess? _server;
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _tool.DisposeAsync();
+        if (_server is not null)
+            await _server.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restored_queue_continues_above_its_highest_item(bool isApache)
+    {
+        await StartAsync(isApache);
+        await using CoordinationClient client = TestClient.Create(_server!.ConnectionString);
+        await _tool.SucceedAsync("create", "-p", "/shop/queue/at-1700000000");
+        await client.DeleteAsync("/shop/queue/at-1700000000", cancellationToken: Stop);
+        for (int i = 1; i <= 10; i++)
+            await AddAsync("/shop/queue");
+        for (int i = 1; i <= 3; i++)
+            await client.DeleteAsync($"/shop/queue/item-{i:D10}", cancellationToken: Stop);
+
+        // This name only looks sequential: the counter never reached it.
+        long point = (await client.CreateAsync("/shop/queue/order-0099999999", cancellationToken: Stop)).Stat.Czxid;
+        await _tool.SucceedAsync("rm", "-ry", "/shop/queue");
+        string[] restore = ["restore", _server.DataDirectory, "--to", $"{point}", "--server", $"{_server.ConnectionString}/shop", "--subtree"];
+
+        await _tool.SucceedAsync([.. restore, "/queue"]);
+        await _tool.SucceedAsync([.. restore, "/queue"]);
+        Assert.Equal(8, (await client.GetChildrenAsync("/shop/queue", Stop)).Names.Count);
+        Assert.Equal("/shop/queue/item-0000000011", await AddAsync("/shop/queue"));
+
+        // One item returns to a queue that the application has created again.
+        await _tool.SucceedAsync("rm", "-ry", "/shop/queue");
+        await _tool.SucceedAsync("create", "/shop/queue");
+        await _tool.SucceedAsync([.. restore, "/queue/item-0000000005"]);
+        Assert.Equal("/shop/queue/item-0000000006", await AddAsync("/shop/queue"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_imported_queue_continues_above_its_highest_item_and_keeps_its_ACL(bool isApache)
+    {
+        await StartAsync(isApache);
+        _tool.WithInput("""
+            { "znodes": [
+              { "path": "/queue", "acl": ["world:anyone:cr"] }, { "path": "/queue/item-0000012345" },
+              { "path": "/queue/at-1700000000" }, { "path": "/queue/at-1760123456789" }, { "path": "/other/n10000000007" } ] }
+            """);
+
+        await _tool.SucceedAsync("import", "-");
+
+        Assert.Equal(3, (await _tool.SucceedAsync("ls", "/queue")).Lines.Length);
+        Assert.Equal("/queue/item-0000012346", await AddAsync("/queue"));
+        Assert.Equal("/other/item-0000000008", await AddAsync("/other"));
+        Assert.Equal(["world:anyone:cr"], (await _tool.SucceedAsync("acl", "/queue")).Lines);
+    }
+
+    [Fact]
+    public async Task A_counter_that_is_too_expensive_is_refused_before_any_write()
+    {
+        const string Export = """{ "znodes": [ { "path": "/queue/item-0900000000" } ] }""";
+        await StartAsync(isApache: false);
+
+        (await _tool.WithInput(Export).RunAsync("import", "-")).Expect(ExitCodes.Usage, "--no-counters");
+        (await _tool.RunAsync("stat", "/queue")).Expect(ExitCodes.NotFound);
+
+        (await _tool.WithInput(Export).RunAsync("import", "-", "--no-counters")).Expect(ExitCodes.Success, "can collide");
+        Assert.Equal("/queue/item-0000000001", await AddAsync("/queue"));
+    }
+
+    private async Task StartAsync(bool isApache)
+    {
+        _server = isApache ? await ApacheServer.StartAsync(cancellationToken: Stop) : await OwnServer.StartAsync(cancellationToken: Stop);
+        _tool.Variables["COORDINATION_SERVER"] = _server.ConnectionString;
+    }
+
+    private async Task<string> AddAsync(string queue) => (await _tool.SucceedAsync("create", $"{queue}/item-", "--sequential")).Lines[0];
+}
