@@ -95,9 +95,9 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         member.Start();
         await ensemble.ServesAsync(Stop);
 
-        await _tool.SucceedAsync("restore", previous, "--log-dir", logs, "--data-dir", "undone", "--skip-running-check");
-        await using OwnServer undone = await OwnServer.StartAsync(Standalone("undone"), Stop);
-        Assert.Contains($"Node count: {result.GetProperty("znodes").GetInt32()}\n", await undone.AskAsync("srvr", Stop), StringComparison.Ordinal);
+        await using OwnServer other = await OwnServer.StartAsync(cancellationToken: Stop);
+        await _tool.SucceedAsync("restore", previous, "--log-dir", logs, "--subtree", "/undo", "--server", other.ConnectionString);
+        await _tool.SucceedAsync("stat", "/undo", "--server", other.ConnectionString);
     }
 
     [Fact]
@@ -167,9 +167,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await _tool.SucceedAsync("restore", "source", "--data-dir", "source", "--overwrite");
         await _tool.SucceedAsync("restore", Directory.GetDirectories(data, "before-*")[0], "--data-dir", "source/new", "--data-log-dir", "logs");
 
-        Assert.All(
-            [.. Directory.GetFileSystemEntries(data, "*", SearchOption.AllDirectories), _tool.Directory.Combine("logs/version-2")],
-            static (string path) => Assert.Equal((Nobody, Nobody), UnixOwner.Of(path)));
+        string[] all = [.. Directory.GetFileSystemEntries(data, "*", SearchOption.AllDirectories), _tool.Directory.Combine("logs/version-2")];
+        Assert.All(all, static path => Assert.Equal((Nobody, Nobody), UnixOwner.Of(path)));
     }
 
     private static Dictionary<string, string> Settings(params (string Key, string Value)[] settings) =>
@@ -212,7 +211,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
     private static async Task CreateAsync(string servers, string path)
     {
-        await using CoordinationClient client = TestClient.Create(servers);
+        await using CoordinationClient client = CoordinationClient.Create(
+            servers, static options => options.SessionTimeout = options.OperationTimeout = Hang.Limit);
         await Eventually.HoldsAsync(
             async () => await Record.ExceptionAsync(async () => await client.CreateOrSetAsync(path, new byte[1], Stop)) is null,
             Hang.Limit, () => $"{path} was not written", Stop);

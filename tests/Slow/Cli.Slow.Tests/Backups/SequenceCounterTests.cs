@@ -26,7 +26,8 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     public async Task A_restored_queue_continues_above_its_highest_item(bool isApache)
     {
         await StartAsync(isApache);
-        await using CoordinationClient client = TestClient.Create(_server!.ConnectionString);
+        await using CoordinationClient client = CoordinationClient.Create(
+            _server!.ConnectionString, static options => options.SessionTimeout = options.OperationTimeout = Hang.Limit);
         await _tool.SucceedAsync("create", "-p", "/shop/queue/at-1700000000");
         await client.DeleteAsync("/shop/queue/at-1700000000", cancellationToken: Stop);
         for (int i = 1; i <= 10; i++)
