@@ -53,7 +53,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         RecoveredState state = await Blocking.RunAsync(
             call, "Restoring", () => RestoredState.Create(past.State.Tree, RestoreEpoch.Choose(known, Now), hold, Now), cancellationToken);
 
-        string[] moved = await InstallAsync(state, cancellationToken);
+        string[] moved = await InstallAsync(state, firstJoined: 1, cancellationToken);
         Warn(state.LastZxid.Epoch, past, silent);
         Report($"Restored the state at {past.Point}", past.Point, state, moved);
     }
@@ -79,7 +79,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
                 $"{newer.DataDirectory} has been used since that restore, so fencing tokens would go backwards. Restore the original backup again.");
         }
 
-        Report("Copied the restored state", null, state, await InstallAsync(state, cancellationToken));
+        Report("Copied the restored state", null, state, await InstallAsync(state, firstJoined: 0, cancellationToken));
     }
 
     private static bool IsRecent(RecoveredState state) => Now - RestoredState.TimeOf(state) < JoinMilliseconds;
@@ -91,8 +91,8 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
             return Overwrite ? $"{target.DataDirectory} had no data to replace. Check that it is the member's dataDir." : null;
 
         return target.DataLogDirectory is null && !RestoreSource.HasLog(target)
-            ? $"{target.DataDirectory} had no transaction log. If this member has a dataLogDir, move the old logs out of it before you "
-                + "start the member. The previous data needs them, and the server would purge them."
+            ? $"{target.DataDirectory} had no transaction log. If this member has a dataLogDir, the previous data needs the logs there. "
+                + "The server moves them aside when it starts, but Apache ZooKeeper and release 0.1.1 would delete them."
             : null;
     }
 
@@ -107,21 +107,30 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
     }
 
     /// <summary>No directory changes until all are locked and have a verified snapshot.</summary>
+    /// <param name="state">The restored state.</param>
+    /// <param name="firstJoined">The index of the first target that is a copy. A restore has only one member that is not.</param>
+    /// <param name="cancellationToken">Stops before the first directory changes.</param>
     /// <returns>The folders that old data was moved to.</returns>
-    private async Task<string[]> InstallAsync(RecoveredState state, CancellationToken cancellationToken)
+    private async Task<string[]> InstallAsync(RecoveredState state, int firstJoined, CancellationToken cancellationToken)
     {
         List<RestoreTarget> locked = [];
         try
         {
             foreach (StorageOptions target in targets)
-                locked.Add(new RestoreTarget(Disk, target));
+                locked.Add(new RestoreTarget(OwnedDisk.For(Disk, target) ?? (IDisk)Disk, target));
             RequireFreeTargets();
             string[] doubts = [.. targets.Select(DoubtAbout).OfType<string>()];
             await Blocking.RunAsync(call, "Writing", () => Prepare(locked, state, cancellationToken), CancellationToken.None);
             await Task.Delay(RestoreEpoch.WaitBefore(state.LastZxid.Epoch, Now), cancellationToken);
-            string[] moved = [.. locked.Select(target => target.Commit(state)).OfType<string>()];
+            string[] moved = [.. locked.Select((target, i) => target.Commit(state, isJoined: i >= firstJoined)).OfType<string>()];
             foreach (string doubt in doubts)
                 call.Output.Warning(doubt);
+            if (Environment.IsPrivilegedProcess && !OperatingSystem.IsWindows()
+                && targets.Any(static target => OwnedDisk.For(Disk, target) is null))
+            {
+                call.Output.Note("The new files belong to root. If the server runs as another user, give them to that user with chown -R.");
+            }
+
             return moved;
         }
         finally
@@ -182,10 +191,12 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
                 $"{action} into {string.Join(", ", directories)}: {Formats.Count(state.Tree.Count, "znode")}, without sessions and ephemeral znodes.",
                 $"The history continues at zxid {state.LastZxid} (epoch {state.LastZxid.Epoch}), as ensemble {identity}.",
                 $"After the start, no session opens for {Formats.Duration(hold)} or for maxSessionTimeout, whichever is longer.",
+                "Once every client of the old ensemble has stopped, 'coordination end-hold' ends that wait.",
+                $"An ensemble's first election needs the member that was restored first{(point is null ? "" : $" ({directories[0]})")}, which must be a voter.",
                 .. moved.Select(static folder => $"The previous data is in {folder}."),
                 .. point is null || targets.Count > 1
                     ? (string[])[]
-                    : [$"For each further member, copy {snapshot} to its machine and run: coordination restore FILE --join --data-dir DIR"],
+                    : [$"For each further member, copy {snapshot} to its machine and run: coordination restore FILE --join --config ZOO_CFG"],
             ]);
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Znodes;
 using Coordination.Protocol;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
@@ -8,7 +9,7 @@ namespace Coordination.Cli.Backups;
 /// <summary>Restores a backup or a past state, into new data directories or as one subtree of a running ensemble.</summary>
 internal sealed class RestoreCommand : CliCommand
 {
-    private readonly Argument<string> _source = new("source") { Description = "A backup file, or a server's dataDir." };
+    private readonly Argument<string> _source = new("source") { Description = "A backup file, or a server's dataDir or zoo.cfg." };
     private readonly Option<string> _logDirectory = Text("--log-dir", "dir", "The source's dataLogDir, if it has one.");
     private readonly Option<string> _to = Text(
         "--to", "zxid|time", "The point to restore, such as 0x20000004d, '2026-03-01 14:05:30' or '5m ago'. The default is the newest state.");
@@ -21,6 +22,13 @@ internal sealed class RestoreCommand : CliCommand
     private readonly Option<string> _subtree = Text("--subtree", "path", "Put this subtree back into the running ensemble.");
     private readonly Option<string> _into = Text("--into", "path", "With --subtree: restore it under this path instead.");
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "With --subtree: only show what would change." };
+    private readonly Option<bool> _noCounters = SequenceCounters.CreateSkipOption();
+    private readonly Option<string[]> _configurations = new("--config")
+    {
+        Description = "Build the dataDir and dataLogDir that this zoo.cfg names, for a new ensemble. Repeat it for each member.",
+        HelpName = "file",
+    };
+
     private readonly Option<string[]> _dataDirectories = new("--data-dir")
     {
         Description = "Build this data directory for a new ensemble. Repeat it for each member.",
@@ -45,26 +53,32 @@ internal sealed class RestoreCommand : CliCommand
             "restore",
             "Restore a backup or a past state, as new data directories or as one subtree.",
             "coordination restore /var/lib/coordination --to '5m ago' --subtree /app/config",
-            "coordination restore monday.snapshot --data-dir /var/lib/coordination --overwrite")
+            "coordination restore monday.snapshot --config /etc/coordination/zoo.cfg --overwrite")
     {
         Add(_source);
-        foreach (Option option in (Option[])[_logDirectory, _to, _overwrite, _subtree, .. SubtreeOptions, _dataDirectories, .. FullOptions])
+        foreach (Option option in (Option[])[_logDirectory, _to, _overwrite, _subtree, .. SubtreeOptions, .. TargetOptions, .. FullOptions])
             Add(option);
     }
 
     public override string Remarks =>
-        "--subtree only reads the source, so its server can keep running. --data-dir starts a new history: stop the old ensemble first. A "
-        + "time without an offset is local time.";
+        "--subtree only reads the source, so its server can keep running. --config and --data-dir start a new history: stop the old "
+        + "ensemble first. A time without an offset is local time.";
 
-    private Option[] SubtreeOptions => [_into, _dryRun];
+    private Option[] SubtreeOptions => [_into, _dryRun, _noCounters];
+
+    private Option[] TargetOptions => [_configurations, _dataDirectories];
 
     private Option[] FullOptions => [_dataLogDirectories, _join, _aboveToken, _hold, _skipCheck];
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         RestorePoint point = call.Get(_to) is { } to ? RestorePointText.Parse(to, TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local) : default;
-        if (IsGiven(call, _subtree) == IsGiven(call, _dataDirectories))
-            throw CliException.Usage("Pass either --subtree PATH to restore into a running ensemble, or --data-dir DIR to build a new one.");
+        Option? target = Array.Find(TargetOptions, option => IsGiven(call, option));
+        if (IsGiven(call, _subtree) == (target is not null))
+        {
+            throw CliException.Usage(
+                "Pass either --subtree PATH to restore into a running ensemble, or --data-dir DIR or --config FILE to build a new one.");
+        }
 
         if (call.Get(_subtree) is { } subtree)
         {
@@ -74,11 +88,14 @@ internal sealed class RestoreCommand : CliCommand
 
             // The source comes first, because a busy server may be about to purge it.
             PastState past = await FindSource(call).LoadAsync(call, point, cancellationToken);
-            await new SubtreeRestore(call, past, call.Get(_overwrite), call.Get(_dryRun)).RunAsync(from, into, cancellationToken);
+            SubtreeRestore subtreeRestore = new(call, past, call.Get(_overwrite), call.Get(_dryRun)) { SkipsCounters = call.Get(_noCounters) };
+            await subtreeRestore.RunAsync(from, into, cancellationToken);
             return ExitCodes.Success;
         }
 
-        Refuse(call, _dataDirectories, SubtreeOptions);
+        Refuse(call, target!, SubtreeOptions);
+        if (target == _configurations)
+            Refuse(call, _configurations, _dataDirectories, _dataLogDirectories);
         if (call.Get(_join))
         {
             Refuse(call, _join, _to, _logDirectory, _aboveToken, _hold);
@@ -113,10 +130,13 @@ internal sealed class RestoreCommand : CliCommand
         string.IsNullOrWhiteSpace(path) ? throw CliException.Usage("The name of a file or directory is empty.") : call.ResolveFile(path);
 
     private RestoreSource FindSource(Invocation call) =>
-        RestoreSource.Find(Resolve(call, call.Get(_source)), call.Get(_logDirectory) is { } logs ? Resolve(call, logs) : null);
+        RestoreSource.Find(Resolve(call, call.Get(_source)), call.Get(_logDirectory) is { } logs ? Resolve(call, logs) : null, call.ResolveFile);
 
     private StorageOptions[] FindTargets(Invocation call)
     {
+        if (call.Get(_configurations) is [_, ..] files)
+            return [.. files.Select(file => ConfiguredDirectories.Read(Resolve(call, file), call.ResolveFile))];
+
         string[] data = call.Get(_dataDirectories)!;
         string[] logs = call.Get(_dataLogDirectories) ?? [];
         return logs.Length == 0 || logs.Length == data.Length

@@ -8,9 +8,15 @@ namespace Coordination.Cli.Backups;
 /// <param name="Storage">The directories, or null for a file.</param>
 internal sealed record RestoreSource(string Path, StorageOptions? Storage)
 {
-    /// <summary>Finds out what a path is.</summary>
-    public static RestoreSource Find(string path, string? logDirectory)
+    /// <summary>Finds out what a path is. <paramref name="resolve"/> completes a relative path in a <c>zoo.cfg</c>.</summary>
+    public static RestoreSource Find(string path, string? logDirectory, Func<string, string> resolve)
     {
+        if (File.Exists(path) && System.IO.Path.GetExtension(path) == ".cfg")
+        {
+            StorageOptions configured = ConfiguredDirectories.Read(path, resolve);
+            (path, logDirectory) = (configured.DataDirectory, logDirectory ?? configured.DataLogDirectory);
+        }
+
         if (File.Exists(path))
         {
             return logDirectory is null
@@ -73,7 +79,7 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
 
     /// <summary>A sentence for an operator who tries another point after a restore has already replaced the source.</summary>
     private static string EarlierHistory(StorageOptions storage) =>
-        Directory.GetDirectories(storage.DataDirectory, $"{RestoreTarget.OldDataPrefix}*") is { Length: > 0 } folders
+        Directory.GetDirectories(storage.DataDirectory, $"{RestoreFiles.OldDataPrefix}*") is { Length: > 0 } folders
             ? $" A restore has moved the earlier history to {string.Join(" and ", folders.Order(StringComparer.Ordinal))}, "
                 + "which can be the source."
             : "";

@@ -23,6 +23,9 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>The ACLs to set after the writes, because an ACL can forbid them.</summary>
     public List<(ZnodePath Path, Acl[] Acl)> Acls { get; } = [];
 
+    /// <summary>The sequence counters that must pass the restored names, including those of an earlier, interrupted run.</summary>
+    public SequenceCounters Counters { get; } = new();
+
     /// <summary>Existing znodes that differ and are overwritten.</summary>
     public List<ZnodePath> Overwritten { get; } = [];
 
@@ -38,6 +41,9 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>Plans the missing ancestors of a znode that returns to its own path. They get their past values and ACLs too.</summary>
     public async Task AddAncestorsAsync(PastZnode top, ZnodePath path, CancellationToken cancellationToken)
     {
+        for ((PastZnode past, ZnodePath at) = (top, path); !at.IsRoot; (past, at) = (past.Parent!.Value, at.Parent))
+            AddNumber(past, at);
+
         Stack<BatchedWrite> missing = new();
         for (; !path.IsRoot && !path.Parent.IsRoot && await client.ExistsAsync(path.Parent, cancellationToken) is null; path = path.Parent)
             missing.Push(CreateOf(top = top.Parent!.Value, path.Parent));
@@ -47,6 +53,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>Plans a subtree. Nothing is read under a znode that is missing.</summary>
     public async Task AddAsync(PastZnode top, ZnodePath path, ProgressLine progress, CancellationToken cancellationToken)
     {
+        AddNumber(top, path);
         _toCompare.Enqueue((top, path));
         while (_toCompare.Count > 0)
         {
@@ -121,10 +128,23 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
         {
             // The server owns /zookeeper.
             if (ZnodeOwner.IsSession(child.Stat.EphemeralOwner))
+            {
                 Ephemeral++;
+            }
             else if (!parent.IsRoot || !child.Name.SequenceEqual("zookeeper"u8))
-                queue.Enqueue((child, path / Encoding.UTF8.GetString(child.Name)));
+            {
+                ZnodePath childPath = path / Encoding.UTF8.GetString(child.Name);
+                AddNumber(child, childPath);
+                queue.Enqueue((child, childPath));
+            }
         }
+    }
+
+    /// <summary>A number that the past counter had not reached is part of an ordinary name, such as a timestamp.</summary>
+    private void AddNumber(PastZnode past, ZnodePath path)
+    {
+        if (SequenceCounters.NumberOf(path.Name) is { } number && number < past.Parent?.Stat.Cversion)
+            Counters.Add(path, number);
     }
 
     private BatchedWrite CreateOf(PastZnode past, ZnodePath path)

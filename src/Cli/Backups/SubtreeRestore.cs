@@ -17,6 +17,9 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
     private const int Attempts = 3;
     private const int ListedPaths = 10;
 
+    /// <summary>Whether sequence counters stay as the creates leave them.</summary>
+    public bool SkipsCounters { get; init; }
+
     /// <param name="from">The subtree in the past state, relative to the connection's chroot.</param>
     /// <param name="into">Its path in the running ensemble.</param>
     /// <param name="cancellationToken">Stops between two transactions.</param>
@@ -31,7 +34,10 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
         for (int attempt = 1; ; attempt++)
         {
             SubtreePlan plan = await PlanAsync(client, top, from, into, cancellationToken);
-            created.AddRange(plan.Writes.Where(static write => write.Kind == WriteKind.Create).Select(static write => write.Path));
+            ZnodePath[] creates = [.. plan.Writes.Where(static write => write.Kind == WriteKind.Create).Select(static write => write.Path)];
+            await plan.Counters.CompareAsync(client, creates, cancellationToken);
+            plan.Counters.Confirm(call, SkipsCounters);
+            created.AddRange(creates);
             overwritten.UnionWith(plan.Overwritten);
             try
             {
@@ -91,8 +97,11 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
 
     private async Task ApplyAsync(CoordinationClient client, SubtreePlan plan, CancellationToken cancellationToken)
     {
-        using ProgressLine progress = call.Output.Progress("Restoring", plan.Writes.Count + plan.Acls.Count);
-        await new BatchWriter(client, progress).WriteAsync(plan.Writes, cancellationToken);
+        using (ProgressLine writing = call.Output.Progress("Restoring", plan.Writes.Count))
+            await new BatchWriter(client, writing).WriteAsync(plan.Writes, cancellationToken);
+        await plan.Counters.RaiseAsync(call, client, cancellationToken);
+
+        using ProgressLine progress = call.Output.Progress("Restoring ACLs", plan.Acls.Count);
         foreach ((ZnodePath Path, Acl[] Acl)[] chunk in plan.Acls.Chunk(64))
         {
             await Task.WhenAll(chunk.Select(change => client.SetAclAsync(change.Path, change.Acl, null, cancellationToken).AsTask()));
@@ -127,10 +136,6 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
         }
 
         if (created > 0)
-        {
-            call.Output.Note(
-                "Versions and sequence counters restart in the created znodes, and so do TTLs. A new sequential znode can get a lower number "
-                + "than a restored one, or collide with it.");
-        }
+            call.Output.Note("Versions and TTLs restart in the created znodes.");
     }
 }

@@ -201,5 +201,6 @@ internal enum PeerTraceKind
     QuarantineFull,
     DigestsDisagree,
     HistoryElsewhere,
+    AwaitsRestoredMember,
     WriteTooLarge,
 }

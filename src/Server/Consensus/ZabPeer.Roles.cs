@@ -79,8 +79,8 @@ internal sealed partial class ZabPeer
     }
 
     /// <summary>Starts an election with a vote for the durable history.</summary>
-    internal void BeginElection() =>
-        Election.Begin(new Candidacy(Membership.ToElectorate(), IsObserver, ReportedLast, Epochs.Current, History.Agreed), Now);
+    internal void BeginElection() => Election.Begin(
+        new(Membership.ToElectorate(), IsObserver, ReportedLast, Epochs.Current, History.Agreed) { OnlyVotes = Votes.Join.IsPending }, Now);
 
     /// <summary>Whether this server is an observer, by its own setting or by the committed member list.</summary>
     internal bool IsObserver => Options.IsObserver || Membership.Committed.Find(Options.Sid) is { IsParticipant: false };
@@ -127,8 +127,8 @@ internal sealed partial class ZabPeer
             Guard.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
         }
 
-        if (Election.Awaited is { } holder && Now - _roleSince >= FoundingDelayBeforeWarning)
-            Guard.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
+        if (Now - _roleSince >= FoundingDelayBeforeWarning)
+            Votes.ReportWait();
 
         if (Election.Missing is { } silent)
         {

@@ -35,7 +35,7 @@ internal sealed partial class ZabPeer : IPeer
             MayDiscard = start.MayDiscard,
             Rejected = start.Rejected,
         };
-        Votes = new VoteFilter(this);
+        Votes = new VoteFilter(this, new RestoreJoin(this, start.IsJoined ? start.CurrentEpoch : null));
         Digests = new DigestProbe(outbox, Guard);
         if (start.Recent is { } recent)
         {
@@ -75,7 +75,7 @@ internal sealed partial class ZabPeer : IPeer
     /// Whether the history is complete. A lost disk leaves an empty history, without the entries that this server acknowledged. Such a
     /// member could elect a leader that lacks them, so it has no vote until it has a leader's snapshot.
     /// </summary>
-    public bool IsTrusted { get; private set; }
+    public bool IsTrusted { get; internal set; }
 
     /// <summary>Whether this member's tree may not be the ensemble's. No client may read it, not even in read-only mode.</summary>
     public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut);

@@ -27,6 +27,9 @@ internal sealed record ZabStart(
     /// <summary>Whether an operator has accepted the loss of the history. The quarantine folder has it, or will get it.</summary>
     public bool MayDiscard { get; init; }
 
+    /// <summary>Whether the data is a copy of another member's restored state. See <see cref="RestoreJoin"/>.</summary>
+    public bool IsJoined { get; init; }
+
     /// <summary>How many more sets of files fit into the quarantine folder.</summary>
     public int QuarantineRoom { get; init; } = int.MaxValue;
 }

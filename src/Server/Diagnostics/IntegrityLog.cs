@@ -23,6 +23,9 @@ internal sealed partial class IntegrityLog(ILogger logger)
             case PeerTraceKind.Diverged:
                 NeedsRepair(fact.Detail);
                 return true;
+            case PeerTraceKind.AwaitsRestoredMember:
+                LogAwaitsRestoredMember(logger);
+                return true;
             case PeerTraceKind.QuarantineFull:
                 LogQuarantineFull(logger);
                 return true;
@@ -45,6 +48,11 @@ internal sealed partial class IntegrityLog(ILogger logger)
 
     [LoggerMessage(711, LogLevel.Error, "Acknowledged writes may be lost, because an operator has accepted their loss on server {Sid}: {Detail}")]
     private static partial void LogCommittedLost(ILogger logger, long sid, string detail);
+
+    [LoggerMessage(759, LogLevel.Warning,
+        "This member's data is a copy of a restore. It does not vote until it hears the member that was restored first, before that member "
+        + "has led, or until it has synchronized with a leader. Start the other members. See 'Joined members' in docs/backup.md")]
+    private static partial void LogAwaitsRestoredMember(ILogger logger);
 
     [LoggerMessage(740, LogLevel.Error,
         "Server {Sid} and this member have data of different ensembles: {Detail}. They refuse each other and keep their data. Delete "

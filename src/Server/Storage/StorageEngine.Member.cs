@@ -79,9 +79,10 @@ internal sealed partial class StorageEngine
     /// <summary>Replaces the logs and snapshots with a snapshot from the leader.</summary>
     /// <param name="last">The last transaction in the snapshot.</param>
     /// <param name="snapshot">The completely received snapshot.</param>
+    /// <param name="isRestore">Whether the snapshot starts a restored history, which keeps the replaced files in a folder.</param>
     /// <returns>The quarantine folder to which unusable files were moved, or null.</returns>
     /// <exception cref="StorageException">Fatal: the state on disk is unknown.</exception>
-    public string? Install(Zxid last, IReceivedSnapshot snapshot)
+    public string? Install(Zxid last, IReceivedSnapshot snapshot, bool isRestore = false)
     {
         lock (_purging)
         {
@@ -89,7 +90,7 @@ internal sealed partial class StorageEngine
             Roll();
             if (Unusable is not null)
                 MarkUnusable(Unusable);
-            string? quarantined = new SnapshotInstallation(_disk, _options, _snapshots).Run(last, _log.Last, snapshot);
+            string? quarantined = new SnapshotInstallation(_disk, _options, _snapshots) { IsRestore = isRestore }.Run(last, _log.Last, snapshot);
             Unusable = null;
             _hasSnapshot = true;
             ContinueBehind(last);

@@ -76,6 +76,7 @@ internal sealed partial class StorageEngine : ILogStore, IDisposable
         {
             SnapshotStore snapshots = new(disk, options.SnapshotFiles, options.MaxEntryLength);
             new SnapshotInstallation(disk, options, snapshots).Finish(notes);
+            RestoreFiles.KeepOldLogs(disk, options, notes);
             string? unusable = options.RepairsDamage ? new ResyncFile(disk, options).Reason : null;
             try
             {

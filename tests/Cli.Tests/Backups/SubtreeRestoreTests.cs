@@ -31,7 +31,7 @@ public sealed class SubtreeRestoreTests
 
         CommandResult result = await tool.RunAsync("restore", tool.Server.DataDirectory, "--to", $"{last.Stat.Czxid}", "--subtree", "/app/a b/");
 
-        result.Expect(ExitCodes.Success, "Versions and sequence counters restart");
+        result.Expect(ExitCodes.Success, "Versions and TTLs restart");
         Assert.Contains($"as of 0x{last.Stat.Czxid:x} (20", result.Output, StringComparison.Ordinal);
         Assert.Contains("5 created, 0 overwritten, 0 unchanged, 0 kept, 1 ephemeral skipped", result.Output, StringComparison.Ordinal);
         Assert.Equal(["a b"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names);

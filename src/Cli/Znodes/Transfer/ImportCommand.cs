@@ -12,6 +12,7 @@ internal sealed class ImportCommand : CliCommand
     private readonly Option<bool> _skip = ZnodeOptions.Flag("--skip-existing", "Keep existing values that differ.");
     private readonly Option<bool> _noAcl =
         ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes that everyone can access.");
+    private readonly Option<bool> _noCounters = SequenceCounters.CreateSkipOption();
     private readonly Option<bool> _dryRun = ZnodeOptions.Flag("--dry-run", "Show what would change, and change nothing.");
 
     public ImportCommand()
@@ -20,7 +21,7 @@ internal sealed class ImportCommand : CliCommand
             "Create the znodes of an export.",
             "coordination import app.json",
             "coordination import app.json --to /staging/app --overwrite") =>
-        AddAll(_file, _to, _overwrite, _skip, _noAcl, _dryRun);
+        AddAll(_file, _to, _overwrite, _skip, _noAcl, _noCounters, _dryRun);
 
     public override string Remarks => """
         If an existing znode has another value, nothing is imported unless you pass --overwrite or --skip-existing.
@@ -43,6 +44,7 @@ internal sealed class ImportCommand : CliCommand
                 + $"{ZnodeOptions.Some(different)}. Pass --overwrite or --skip-existing.");
         }
 
+        plan.Counters.Confirm(call, call.Get(_noCounters));
         bool dryRun = call.Get(_dryRun);
         if (!dryRun)
             await WriteAsync(call, plan, overwrite, cancellationToken);
@@ -67,6 +69,7 @@ internal sealed class ImportCommand : CliCommand
         try
         {
             await writer.WriteAsync(writes, cancellationToken);
+            await plan.Counters.RaiseAsync(call, client, cancellationToken);
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {

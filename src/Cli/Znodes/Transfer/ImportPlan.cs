@@ -13,6 +13,7 @@ internal sealed class ImportPlan
 
     private readonly HashSet<ZnodePath> _parents = [];
     private readonly ConnectionContext _settings;
+    private HashSet<ZnodePath> _raised = [];
 
     private ImportPlan(ConnectionContext settings) => _settings = settings;
 
@@ -21,6 +22,9 @@ internal sealed class ImportPlan
 
     /// <summary>The znodes that have another value, with their current version.</summary>
     public List<(ExportedZnode Znode, int Version)> Different { get; } = [];
+
+    /// <summary>The sequence counters that must pass the imported names.</summary>
+    public SequenceCounters Counters { get; } = new();
 
     public int Unchanged { get; private set; }
 
@@ -36,6 +40,8 @@ internal sealed class ImportPlan
         foreach (ExportedZnode znode in export.Znodes)
         {
             plan.Validate(znode);
+            if (SequenceNumberOf(znode.Path.Name) is { } number)
+                plan.Counters.Add(znode.Path, number);
             for (ZnodePath path = znode.Path; !path.IsRoot && plan._parents.Add(path.Parent);)
                 path = path.Parent;
         }
@@ -58,6 +64,8 @@ internal sealed class ImportPlan
                 plan.Unchanged++;
         }
 
+        await plan.Counters.CompareAsync(client, plan.Missing.Select(static znode => znode.Path), cancellationToken);
+        plan._raised = plan.Counters.Parents();
         return plan;
 
         // A parent that the export does not list only has to exist, which the client may be unable to read.
@@ -80,7 +88,7 @@ internal sealed class ImportPlan
         List<BatchedWrite> writes = [];
         foreach (ExportedZnode znode in Missing)
         {
-            Acl creator = new(Permissions.Create | Permissions.Admin, HasIdentity ? "auth" : "world", HasIdentity ? "" : "anyone");
+            Acl creator = new(NeededOn(znode) | Permissions.Admin, HasIdentity ? "auth" : "world", HasIdentity ? "" : "anyone");
             var options = new CreateOptions { Acl = NeedsWiderAcl(znode) ? [.. znode.Acl!, creator] : znode.Acl };
 
             // The largest values fit into a setData request but not into a create request.
@@ -99,9 +107,22 @@ internal sealed class ImportPlan
     private static bool GrantsEveryone(IReadOnlyList<Acl> acl, Permissions permission) =>
         acl.Any(entry => entry.Scheme == "world" && entry.Permissions.HasFlag(permission));
 
+    /// <summary>
+    /// An export has no counters, so only the name shows a sequence number. A timestamp or a long id has no leading zero, or has more digits.
+    /// A small number counts after any prefix, because a wrong guess costs little.
+    /// </summary>
+    private static int? SequenceNumberOf(string name) => SequenceCounters.NumberOf(name) switch
+    {
+        < 100_000 and var small => small,
+        < 1_000_000_000 and var large when name.Length == SequenceCounters.Digits || !char.IsAsciiDigit(name[^(SequenceCounters.Digits + 1)]) => large,
+        _ => null,
+    };
+
+    private Permissions NeededOn(ExportedZnode parent) => _raised.Contains(parent.Path) ? Permissions.Create | Permissions.Delete : Permissions.Create;
+
     // Without an identity the extra entry applies to everyone, so it is never added to a znode that is secret.
     private bool NeedsWiderAcl(ExportedZnode znode) =>
-        znode.Acl is { } acl && _parents.Contains(znode.Path) && !GrantsEveryone(acl, Permissions.Create)
+        znode.Acl is { } acl && _parents.Contains(znode.Path) && !GrantsEveryone(acl, NeededOn(znode))
         && (HasIdentity || GrantsEveryone(acl, Permissions.Read));
 
     private long SizeOf(ExportedZnode znode) =>

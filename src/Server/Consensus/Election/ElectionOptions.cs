@@ -46,6 +46,9 @@ internal sealed record ElectionOptions
 /// <param name="Agreed">The last zxid that this server knows to be committed, or zero.</param>
 internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid LastZxid, long CurrentEpoch, Zxid Agreed = default)
 {
+    /// <summary>Whether this server supports other candidates but is none itself.</summary>
+    public bool OnlyVotes { get; init; }
+
     /// <summary>
     /// The initial vote. An observer's is empty. A participant that is not yet a member reports its history but names no candidate.
     /// </summary>
@@ -55,7 +58,7 @@ internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid La
     /// </remarks>
     public Vote VoteOf(long myId, long round) => IsObserver
         ? new Vote(Vote.Nobody, new Zxid(Vote.Nobody), Vote.Nobody, 0)
-        : new Vote(MayBeCandidate(myId, round) ? myId : Vote.Nobody, LastZxid, CurrentEpoch, 0);
+        : new Vote(!OnlyVotes && MayBeCandidate(myId, round) ? myId : Vote.Nobody, LastZxid, CurrentEpoch, 0);
 
     private bool MayBeCandidate(long myId, long round) =>
         Electorate.Committed.IsParticipant(myId) || (round % 2 == 0 && Electorate.IsNext(myId, LastZxid));

@@ -4,7 +4,7 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>Keeps votes from and for members with the wrong history out of the election.</summary>
-internal sealed class VoteFilter(ZabPeer peer)
+internal sealed class VoteFilter(ZabPeer peer, RestoreJoin join)
 {
     private const int AnswerInterval = 1000;
 
@@ -16,6 +16,9 @@ internal sealed class VoteFilter(ZabPeer peer)
 
     // The current epoch with which each voter last stood for election.
     private readonly Dictionary<long, long> _epochs = [];
+
+    /// <inheritdoc cref="RestoreJoin"/>
+    public RestoreJoin Join => join;
 
     /// <summary>Adds this member's identity to a notification. Apache ZooKeeper and release 0.1.0 ignore it.</summary>
     public ElectionNotification Stamp(in ElectionNotification notification)
@@ -40,11 +43,21 @@ internal sealed class VoteFilter(ZabPeer peer)
         }
 
         _foreign.Remove(sid);
+        join.Hear(sid, notification);
         if (isLooking && notification.Leader == sid && peer.Membership.IsVoter(sid))
             _epochs[sid] = notification.Zxid == Vote.Untrusted ? 0 : notification.PeerEpoch;
 
         // A member without data repeats any vote. It still needs an answer once there is a leader.
         return !isLooking || peer.Election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
+    }
+
+    /// <summary>Reports the member that this one waits for before it elects a leader, if there is one.</summary>
+    public void ReportWait()
+    {
+        if (peer.Election.Awaited is { } holder)
+            peer.Guard.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
+        if (join.IsWaiting)
+            peer.Guard.Report(PeerTraceKind.AwaitsRestoredMember, peer.Options.Sid, "it has not heard the restored member");
     }
 
     /// <summary>Ignores votes for the election winner until its history changes.</summary>

@@ -28,7 +28,7 @@ internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, Storage
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.AcceptedName));
         try
         {
-            engine.Install(state.LastZxid, new ReceivedState(state));
+            engine.Install(state.LastZxid, new ReceivedState(state), isRestore: true);
         }
         catch (DiskException e) when (e is { IsForLackOfRoom: true } and not DiskSyncException && !IsOnDisk(state.LastZxid))
         {

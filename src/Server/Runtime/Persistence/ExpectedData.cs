@@ -39,6 +39,13 @@ internal static class ExpectedData
         StorageEngine engine = StorageEngine.Open(disk, storage);
         try
         {
+            if (RestoreFiles.IsJoined(disk, storage, engine.Last.Epoch))
+            {
+                throw new DataDirectoryException(
+                    $"'{storage.DataDirectory}' is a copy of another member's restored data, so a standalone server would repeat that "
+                    + "ensemble's fencing tokens. Add the member list, or restore the original backup into this directory alone.");
+            }
+
             new CommitRecordFile(disk, storage).MarkStandalone();
             return engine;
         }

@@ -18,6 +18,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     private readonly StorageOptions _options;
     private readonly Quarantine _quarantine;
     private readonly CommitRecorder _recorder;
+    private readonly bool _isJoined;
     private CommitRecord _record;
 
     private MemberStore(IDisk disk, StorageOptions options, StorageEngine engine)
@@ -32,6 +33,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         // The epochs are validated first, so that no file is removed from a directory that is then refused.
         Epochs = EpochFiles.Open(disk, options.SnapshotFiles, engine.Last);
         engine.Fence(_notes);
+        _isJoined = RestoreFiles.IsJoined(disk, options, Epochs.Current);
     }
 
     public StorageEngine Engine { get; }
@@ -185,12 +187,13 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <param name="members">The committed configuration.</param>
     /// <param name="proposed">A newer configuration that is not known to be committed.</param>
     public ZabStart StartOf(RecoveredMember found, QuorumConfiguration members, QuorumConfiguration? proposed) =>
-        new(found.State.LastZxid, found.AcceptedEpoch, found.CurrentEpoch, members, proposed, found.Recent, IsTrusted)
+        new(found.State.LastZxid, found.AcceptedEpoch, found.CurrentEpoch, members, proposed, found.Recent, IsTrusted && !_isJoined)
         {
             Record = IsRejected ? CommitRecord.None : _record,
             Rejected = IsRejected ? _record : null,
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
             MayDiscard = AcceptedLoss is not null || IsRejected,
+            IsJoined = _isJoined,
             QuarantineRoom = _quarantine.Room,
         };
 

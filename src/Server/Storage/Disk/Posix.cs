@@ -121,6 +121,10 @@ internal static partial class Posix
     [LibraryImport(Library, EntryPoint = "fchown")]
     public static partial int ChangeOwner(int descriptor, uint user, uint group);
 
+    /// <summary>Changes the owner of a path, without following a symbolic link.</summary>
+    [LibraryImport(Library, EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int ChangeOwner(string path, uint user, uint group);
+
     [LibraryImport(Library, EntryPoint = "getegid")]
     private static partial uint EffectiveGroup();
 

@@ -25,6 +25,9 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     private readonly ResyncFile _resync = new(disk, options);
     private readonly Quarantine _quarantine = new(disk, options);
 
+    /// <summary>Whether the snapshot starts a restored history. The older files are then the only way back, so they are moved aside.</summary>
+    public bool IsRestore { get; init; }
+
     /// <summary>Installs the snapshot. No log or other snapshot may be written during the call.</summary>
     /// <param name="last">The last transaction in the snapshot.</param>
     /// <param name="logged">The last transaction in the current log.</param>
@@ -124,6 +127,14 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
 
     private void RemoveOthers(Zxid last)
     {
+        if (IsRestore)
+        {
+            RestoreFiles.MoveAside(disk, options.DataLogDirectory ?? options.DataDirectory, last.Epoch, DataFileName.LooksLikeLog);
+            RestoreFiles.MoveAside(
+                disk, options.DataDirectory, last.Epoch, name => DataFileName.LooksLikeSnapshot(name) && name != DataFileName.Snapshot(last));
+            return;
+        }
+
         string kept = Path.Combine(options.SnapshotFiles, DataFileName.Snapshot(last));
         Remove(options.LogFiles, _log.Files().ConvertAll(static file => file.Path));
         Remove(options.SnapshotFiles, [.. snapshots.Files().Select(static file => file.Path).Where(path => path != kept)]);

@@ -13,9 +13,6 @@ namespace Coordination.Server.Runtime.Backup;
 /// </summary>
 internal sealed class RestoreTarget : IDisposable
 {
-    /// <summary>The start of the name of a folder with old files. The new epoch follows.</summary>
-    public const string OldDataPrefix = "before-restore-";
-
     // A server deletes a file with this kind of name if a crash leaves it behind.
     private static readonly string UnverifiedName = DataFileName.Unfinished("snapshot.restored");
 
@@ -53,13 +50,21 @@ internal sealed class RestoreTarget : IDisposable
     }
 
     /// <summary>Makes the prepared snapshot the directory's data, and moves the old files to a folder of their own.</summary>
+    /// <param name="state">The prepared state.</param>
+    /// <param name="isJoined">Whether another member was restored first. See <see cref="RestoreJoin"/>.</param>
     /// <returns>That folder, or null if there were no old files.</returns>
     /// <exception cref="StorageException">The disk failed.</exception>
-    public string? Commit(RecoveredState state)
+    public string? Commit(RecoveredState state, bool isJoined = false)
     {
         Zxid last = state.LastZxid;
         string snapshot = DataFileName.Snapshot(last);
-        string folder = string.Create(CultureInfo.InvariantCulture, $"{OldDataPrefix}{last.Epoch}");
+        string mark = RestoreFiles.JoinedName(last.Epoch);
+
+        // The mark is durable before the snapshot. A directory that already has the snapshot keeps its role, so the first member stays first.
+        if (!isJoined)
+            SmallFile.Remove(_disk, PathOf(mark));
+        else if (!_disk.Exists(PathOf(snapshot)))
+            WriteEpoch(mark, last.Epoch);
 
         // A member starts with data of a later epoch than its current one only if that epoch is announced.
         WriteEpoch(EpochFiles.AcceptedName, last.Epoch);
@@ -70,15 +75,16 @@ internal sealed class RestoreTarget : IDisposable
         // When the same state is installed again, its commit record must not replace the one that was moved aside.
         CommitRecordFile record = new(_disk, _storage);
         string? own = record.TryRead()?.Committed == last ? CommitRecordFile.Name : null;
-        bool hasMoved = MoveAside(_storage.DataLogDirectory ?? _storage.DataDirectory, folder, DataFileName.LooksLikeLog);
-        hasMoved |= MoveAside(_storage.DataDirectory, folder, name => name != snapshot && name != own && IsOldData(name));
+        bool hasMoved = RestoreFiles.MoveAside(_disk, _storage.DataLogDirectory ?? _storage.DataDirectory, last.Epoch, DataFileName.LooksLikeLog);
+        hasMoved |= RestoreFiles.MoveAside(
+            _disk, _storage.DataDirectory, last.Epoch, name => name != snapshot && name != own && name != mark && IsOldData(name));
 
         // The gap says that the history has no transaction from before the restore. It keeps out an old member that has no identity.
         IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
         record.Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
         _disk.Rename(PathOf(EpochFiles.AnnouncedName), PathOf(EpochFiles.CurrentName));
         _disk.SyncDirectory(_storage.SnapshotFiles);
-        return hasMoved ? Path.Combine(_storage.DataDirectory, folder) : null;
+        return hasMoved ? Path.Combine(_storage.DataDirectory, RestoreFiles.OldDataFolder(last.Epoch)) : null;
     }
 
     /// <summary>Deletes a prepared snapshot that was not committed, and unlocks the directories.</summary>
@@ -95,7 +101,8 @@ internal sealed class RestoreTarget : IDisposable
     }
 
     private static bool IsOldData(string name) =>
-        DataFileName.LooksLikeSnapshot(name) || DataFileName.TryParseInstalling(name, out _) || name is CommitRecordFile.Name or ResyncFile.Name;
+        DataFileName.LooksLikeSnapshot(name) || DataFileName.TryParseInstalling(name, out _) || name is CommitRecordFile.Name or ResyncFile.Name
+        || name.StartsWith(RestoreFiles.JoinedPrefix, StringComparison.Ordinal);
 
     private static IEnumerable<Zxid> NamedZxids(IDisk disk, StorageOptions storage)
     {
@@ -113,20 +120,4 @@ internal sealed class RestoreTarget : IDisposable
 
     private void WriteEpoch(string name, int epoch) =>
         SmallFile.Replace(_disk, PathOf(DataFileName.Unfinished(name)), PathOf(name), epoch.ToString(CultureInfo.InvariantCulture));
-
-    private bool MoveAside(string root, string folder, Func<string, bool> isOld)
-    {
-        string from = Path.Combine(root, DataFileName.FormatDirectory);
-        string[] names = [.. _disk.List(from).Select(static entry => entry.Name).Where(isOld)];
-        if (names.Length == 0)
-            return false;
-
-        string to = Path.Combine(root, folder, DataFileName.FormatDirectory);
-        _disk.CreateDirectory(to);
-        foreach (string name in names)
-            _disk.Rename(Path.Combine(from, name), Path.Combine(to, name));
-        _disk.SyncDirectory(to);
-        _disk.SyncDirectory(from);
-        return true;
-    }
 }

@@ -1,0 +1,126 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>
+/// Raises the sequence counters of parents above the numbers of copied children. A sequential create that meets an existing name fails
+/// without advancing the counter, so it would fail forever. The protocol cannot set a counter, but each created child advances it. So
+/// transactions create and delete a child repeatedly, which works on any server and leaves nothing behind.
+/// </summary>
+internal sealed class SequenceCounters
+{
+    /// <summary>The length of a sequence number.</summary>
+    public const int Digits = 10;
+
+    private const string SkipName = "--no-counters";
+
+    // Each step takes about 100 bytes of log on every member.
+    private const long MaxSteps = 10_000_000;
+    private const int TransactionBytes = 128 * 1024;
+    private const int TransactionsInFlight = 4;
+
+    // The value that each parent's counter must reach.
+    private readonly Dictionary<ZnodePath, int> _targets = [];
+    private readonly List<(ZnodePath Parent, long Steps)> _behind = [];
+
+    private long Steps => _behind.Sum(static counter => counter.Steps);
+
+    public static Option<bool> CreateSkipOption() =>
+        ZnodeOptions.Flag(SkipName, "Do not raise sequence counters above the numbers of existing children.");
+
+    /// <summary>The number at the end of a name, or null if no counter could have produced it.</summary>
+    public static int? NumberOf(ReadOnlySpan<char> name) =>
+        name.Length >= Digits && int.TryParse(name[^Digits..], NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+        && number < int.MaxValue ? number : null;
+
+    /// <summary>Notes a sequential znode that exists after the writes.</summary>
+    public void Add(ZnodePath child, int number) => _targets[child.Parent] = Math.Max(_targets.GetValueOrDefault(child.Parent), number + 1);
+
+    /// <summary>Finds the counters that will be too low. Call it before the first write.</summary>
+    /// <param name="client">Reads the current counters.</param>
+    /// <param name="creates">The znodes that will be created, each of which advances its parent's counter.</param>
+    /// <param name="cancellationToken">Stops reading.</param>
+    public async Task CompareAsync(ICoordinationClient client, IEnumerable<ZnodePath> creates, CancellationToken cancellationToken)
+    {
+        Dictionary<ZnodePath, int> created = new(creates.Where(static path => !path.IsRoot).CountBy(static path => path.Parent));
+        await foreach ((ZnodePath Parent, long Steps) counter in SubtreeWalker.PipelineAsync(_targets.Keys, ReadAsync).WithCancellation(cancellationToken))
+        {
+            if (counter.Steps > 0)
+                _behind.Add(counter);
+        }
+
+        async Task<(ZnodePath, long)> ReadAsync(ZnodePath parent) =>
+            (parent, _targets[parent] - created.GetValueOrDefault(parent) - (await CounterOfAsync(client, parent, cancellationToken) ?? 0));
+    }
+
+    /// <summary>The znodes under which <see cref="RaiseAsync"/> creates and deletes a child.</summary>
+    public HashSet<ZnodePath> Parents() => [.. _behind.Select(static counter => counter.Parent)];
+
+    /// <summary>Refuses work that is too expensive, or drops it if the user asked for that.</summary>
+    public void Confirm(Invocation call, bool skips)
+    {
+        if (_behind.Count == 0)
+            return;
+
+        string parents = ZnodeOptions.Some([.. _behind.OrderByDescending(static counter => counter.Steps).Select(static counter => counter.Parent.Value)]);
+        if (skips)
+        {
+            call.Output.Warning($"New sequential znodes can collide with existing ones, and then fail until those are deleted, under: {parents}");
+            _behind.Clear();
+        }
+        else if (Steps > MaxSteps)
+        {
+            throw CliException.Usage(
+                $"The sequence counters of {parents} must advance by {Steps:N0} to pass the numbers of their children, and the limit is "
+                + $"{MaxSteps:N0}. Nothing was changed. Pass {SkipName}, and delete those children before you add sequential ones.");
+        }
+        else
+        {
+            call.Output.Note($"Sequence counters must advance by {Steps:N0} to pass the numbers of existing children, under: {parents}");
+        }
+    }
+
+    /// <summary>Raises the counters. Call it after the writes, because the server deletes a container that is left without children.</summary>
+    public async Task RaiseAsync(Invocation call, ICoordinationClient client, CancellationToken cancellationToken)
+    {
+        ConnectionContext settings = await call.Connection.GetSettingsAsync(cancellationToken);
+        using ProgressLine progress = call.Output.Progress("Raising sequence counters", Steps);
+        string name = $".{Guid.NewGuid():N}"[..9];
+        foreach ((ZnodePath parent, _) in _behind)
+        {
+            ZnodePath filler = parent / name;
+            int size = Math.Max(1, TransactionBytes / (80 + (2 * Encoding.UTF8.GetByteCount(settings.ToServerPath(filler)))));
+
+            // Other clients advance the counter too, so it is read again after each round.
+            while (_targets[parent] - await CounterOfAsync(client, parent, cancellationToken) is > 0 and long missing)
+            {
+                int steps = (int)Math.Min(missing, size * TransactionsInFlight);
+                await Task.WhenAll(Enumerable.Range(0, steps).Chunk(size).Select(chunk => AdvanceAsync(client, filler, chunk.Length, cancellationToken)));
+                progress.Advance(steps);
+            }
+        }
+    }
+
+    /// <summary>The cversion that clients see counts creations and deletions, and can overflow. The counter counts only creations.</summary>
+    private static async Task<long?> CounterOfAsync(ICoordinationClient client, ZnodePath parent, CancellationToken cancellationToken) =>
+        await client.ExistsAsync(parent, cancellationToken) is { } stat ? unchecked((uint)(stat.Cversion + stat.NumChildren)) / 2 : null;
+
+    private static async Task AdvanceAsync(ICoordinationClient client, ZnodePath filler, int steps, CancellationToken cancellationToken)
+    {
+        IZnodeTransaction transaction = client.BeginTransaction();
+        for (int i = 0; i < steps; i++)
+            transaction.Create(filler).Delete(filler);
+        if (await transaction.CommitAsync(cancellationToken) is { Committed: false } outcome)
+        {
+            throw new CoordinationException(
+                outcome.Error,
+                $"Cannot raise the sequence counter of {filler.Parent} ({outcome.Error}). That needs permission to create and delete its "
+                + $"children, and {SkipName} skips it.",
+                filler.Parent);
+        }
+    }
+}

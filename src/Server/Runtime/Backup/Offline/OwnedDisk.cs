@@ -1,0 +1,78 @@
+using Coordination.Server.Storage;
+
+namespace Coordination.Server.Runtime.Backup;
+
+/// <summary>
+/// Gives every new file and directory to the user that runs the server. Data files are private, so the server could not open those that
+/// another user, such as root, has written.
+/// </summary>
+internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
+{
+    /// <summary>Wraps a disk for a server's directories, or returns null if they show no owner other than root. Only Linux reports one.</summary>
+    public static OwnedDisk? For(IDisk disk, StorageOptions storage)
+    {
+        // Another user than root may run the server in a shared directory, so only the folder of the data files shows a mistake.
+        List<string> paths = [storage.SnapshotFiles];
+        if (Environment.IsPrivilegedProcess)
+        {
+            string existing = storage.DataDirectory;
+            while (!disk.Exists(existing) && Path.GetDirectoryName(existing) is { } parent)
+                existing = parent;
+            paths.AddRange([existing, storage.LogFiles, storage.DataLogDirectory ?? existing]);
+        }
+
+        return paths.Select(Posix.OwnerOf).FirstOrDefault(static owner => owner is { User: not 0 }) is { } found
+            ? new OwnedDisk(disk, found.User, found.Group)
+            : null;
+    }
+
+    public IDiskFile Open(string path, DiskOpenMode mode) =>
+        mode == DiskOpenMode.Create ? Give(path, disk.Open(path, mode)) : disk.Open(path, mode);
+
+    public IDisposable? TryLock(string path, string holder) =>
+        disk.Exists(path) ? disk.TryLock(path, holder) : disk.TryLock(path, holder) is { } taken ? Give(path, taken) : null;
+
+    public void CreateDirectory(string path)
+    {
+        if (disk.Exists(path))
+            return;
+
+        CreateDirectory(Path.GetDirectoryName(path)!);
+        disk.CreateDirectory(path);
+        if (!TryGive(path))
+        {
+            Directory.Delete(path);
+            throw Refusal(path);
+        }
+    }
+
+    public bool Exists(string path) => disk.Exists(path);
+
+    public IReadOnlyList<DiskEntry> List(string directory) => disk.List(directory);
+
+    public void Rename(string from, string to) => disk.Rename(from, to);
+
+    public void Delete(string path) => disk.Delete(path);
+
+    public void SyncDirectory(string path) => disk.SyncDirectory(path);
+
+    public DiskSpace Space(string directory) => disk.Space(directory);
+
+    public PathAnchor? Anchor(string path) => disk.Anchor(path);
+
+    private T Give<T>(string path, T open)
+        where T : IDisposable
+    {
+        if (TryGive(path))
+            return open;
+
+        open.Dispose();
+        disk.Delete(path);
+        throw Refusal(path);
+    }
+
+    private bool TryGive(string path) => Posix.OwnerOf(path)?.User == user || Posix.ChangeOwner(path, user, group) == 0;
+
+    private DataDirectoryException Refusal(string path) =>
+        new($"Cannot give '{path}' to user {user}, who owns the data directory. The server could not open it. Run the command as that user.");
+}
