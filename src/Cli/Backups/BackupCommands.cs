@@ -6,5 +6,5 @@ namespace Coordination.Cli.Backups;
 internal static class BackupCommands
 {
     /// <summary>Creates the commands, in the order in which the help lists them.</summary>
-    public static IEnumerable<Command> All() => [new BackupCommand(), new RestoreCommand()];
+    public static IEnumerable<Command> All() => [new BackupCommand(), new RestoreCommand(), new EndHoldCommand()];
 }

@@ -65,6 +65,8 @@ internal sealed class DoctorCommand : CliCommand
         ];
         if (!status.HasQuorum)
             return (status, findings);
+        if (RestoreHoldCheck.Run(status) is { } hold)
+            return (status, [hold, .. findings]);
 
         try
         {

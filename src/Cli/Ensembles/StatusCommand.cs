@@ -10,7 +10,8 @@ internal sealed class StatusCommand()
 {
     public override string Remarks => """
         Lag is the number of transactions that a server is behind the leader. Latency is its average and longest time to answer a request.
-        --connect-timeout limits the wait for each server. The exit code is 27 without a quorum, and 20 if no server answers.
+        --connect-timeout limits the wait for each server. The exit code is 27 without a quorum or while sessions are held back after a
+        restore, and 20 if no server answers.
         """;
 
     /// <summary>The members that the connection string lacks, and whose client addresses are unknown.</summary>
@@ -48,6 +49,8 @@ internal sealed class StatusCommand()
         if (status.Servers.All(static server => server.Role == ServerRole.Unreachable))
             throw new CliException(
                 ExitCodes.CannotConnect, "No server answered. Check the addresses and the TLS options, and that the servers are running.");
+        if (RestoreHoldCheck.Run(status) is { } hold)
+            throw new CliException(ExitCodes.CheckFailed, $"{hold.Message} {hold.Advice}");
         return status.HasQuorum
             ? ExitCodes.Success
             : throw new CliException(
@@ -68,6 +71,7 @@ internal sealed class StatusCommand()
         server.OutstandingRequests,
         Znodes = server.ZnodeCount,
         server.Version,
+        RestoreHoldMs = server.RestoreHold?.TotalMilliseconds,
         server.Problem,
     };
 

@@ -20,7 +20,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         List<ServerProbe> probes = [.. listed.Distinct().Select(address => new ServerProbe(address, tls, options.Timeout, Time))];
         bool hadSession = client.State == SessionState.Connected;
         EnsembleServer[] servers = await Task.WhenAll(probes.Select(probe => probe.GetStatusAsync(cancellationToken)));
-        if (servers.Any(IsServingMember))
+        if (servers.Any(static server => IsServingMember(server) && server.RestoreHold is null))
             await ReadConfigurationAsync(options.Timeout, cancellationToken);
 
         QuorumConfiguration? configuration = _configuration;

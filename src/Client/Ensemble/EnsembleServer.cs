@@ -51,6 +51,12 @@ public sealed record EnsembleServer
     /// <summary>Gets the number of znodes.</summary>
     public long? ZnodeCount { get; init; }
 
+    /// <summary>
+    /// Gets the time for which the server still rejects new sessions after a restore, or <see langword="null"/> if it accepts them. The
+    /// leader's value is exact, and that of another member is an estimate.
+    /// </summary>
+    public TimeSpan? RestoreHold { get; init; }
+
     /// <summary>Gets the version without the build date, such as <c>3.9.4-coordination-0.2.0</c>.</summary>
     public string? Version { get; init; }
 

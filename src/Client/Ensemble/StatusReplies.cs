@@ -37,6 +37,7 @@ internal static class StatusReplies
             OutstandingRequests = Number(lines.GetValueOrDefault("Outstanding")),
             PacketsReceived = Number(lines.GetValueOrDefault("Received")),
             ZnodeCount = Number(lines.GetValueOrDefault("Node count")),
+            RestoreHold = Milliseconds(lines.GetValueOrDefault("Restore hold remaining ms", "")),
             Version = lines.GetValueOrDefault("Zookeeper version")?.Split(',')[0],
         };
     }

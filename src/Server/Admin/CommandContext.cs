@@ -49,6 +49,9 @@ internal sealed class CommandContext(
     /// <summary>Whether writes are rejected because disks are nearly full.</summary>
     public bool RefusesWrites => replica.RefusesWrites;
 
+    /// <inheritdoc cref="Replica.HoldRemaining"/>
+    public TimeSpan? HoldRemaining => replica.HoldRemaining;
+
     /// <summary>The sessions that only this member knows, or null if local sessions are off.</summary>
     public IReadOnlyCollection<Session>? LocalSessions =>
         replica.Ensemble is not null && options.Ensemble.LocalSessions ? replica.LocalSessions : null;

@@ -24,10 +24,12 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
 
     public void Restored(Zxid snapshot, Zxid last, TimeSpan hold) => LogRestored(logger, snapshot, last, hold);
 
-    public void SessionHeld(IPEndPoint remote)
+    public void HoldBegan(TimeSpan length) => LogHoldBegan(logger, length);
+
+    public void SessionHeld(IPEndPoint remote, TimeSpan remaining)
     {
         if (throttle.MaySay(nameof(SessionHeld)))
-            LogSessionHeld(logger, remote);
+            LogSessionHeld(logger, remote, TimeSpan.FromSeconds((long)remaining.TotalSeconds));
     }
 
     public void HistoryShortened(TimeSpan remaining)
@@ -66,8 +68,14 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
     private static partial void LogRestored(ILogger logger, Zxid snapshot, Zxid zxid, TimeSpan hold);
 
     [LoggerMessage(832, LogLevel.Information,
-        "Rejected {Remote}: after a restore, no session is opened until the earlier ones have timed out (maxSessionTimeout). See docs/backup.md")]
-    private static partial void LogSessionHeld(ILogger logger, IPEndPoint remote);
+        "Rejected {Remote}: after a restore, no session is opened until the earlier ones have timed out (maxSessionTimeout). "
+        + "That takes up to {Remaining} more. See docs/backup.md")]
+    private static partial void LogSessionHeld(ILogger logger, IPEndPoint remote, TimeSpan remaining);
+
+    [LoggerMessage(833, LogLevel.Warning,
+        "After the restore, no session opens for up to {Remaining}, because clients of the old ensemble may still rely on their locks. If "
+        + "all of them have stopped, run 'coordination end-hold'. See docs/backup.md")]
+    private static partial void LogHoldBegan(ILogger logger, TimeSpan remaining);
 
     [LoggerMessage(930, LogLevel.Warning,
         "The disk is too small for coordination.retainHistoryInMinutes, so the oldest history was deleted. A restore can go back {Remaining}. "

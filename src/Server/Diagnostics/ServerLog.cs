@@ -253,6 +253,9 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
                 case TraceKind.IdentityLost:
                     IdentityLog.LogIdentityLost(logger, fact.Id);
                     break;
+                case TraceKind.RestoreHold:
+                    Runtime.HoldBegan(TimeSpan.FromSeconds(fact.Id / 1000));
+                    break;
                 case TraceKind.ServiceChanged:
                     LogService(logger, fact.Detail);
                     break;

@@ -44,6 +44,8 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
             if (!status.IsServing)
                 return Failed(
                     "There is no leader. Either no quorum of the ensemble is running, or this server cannot reach it.", null, data);
+            if (status.IsHeld)
+                return Failed(status.NotReadyReason!, null, data);
             if (!status.RefusesWrites && status.IsMemoryNearlyFull)
                 return HealthCheckResult.Degraded($"Serving ({status.Mode}), but the tree has nearly reached its memory limit.", null, data);
             return status.RefusesWrites

@@ -159,6 +159,10 @@ internal sealed partial class Replica : IPeerEvents
             _housekeeping.ChooseEnsembleIdentity();
             _housekeeping.BeginLeading();
         }
+        else
+        {
+            _sessions.BeginHold();
+        }
 
         _sessions.ResumeLocal(_unfinished.ParkedOpenings());
         _context.TraceService($"serving clients: {Status.State} in epoch {Status.Epoch}");

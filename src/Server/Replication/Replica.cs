@@ -103,6 +103,9 @@ internal sealed partial class Replica
     /// <summary>The sessions that only this member knows.</summary>
     public IReadOnlyCollection<Session> LocalSessions => _sessions.Local.All;
 
+    /// <inheritdoc cref="SessionTracker.HoldRemaining"/>
+    public TimeSpan? HoldRemaining => _sessions.HoldRemaining;
+
     /// <inheritdoc cref="ServingState.IsServing"/>
     public bool IsServing => _serving.IsServing;
 
@@ -230,6 +233,9 @@ internal sealed partial class Replica
     /// <summary>Input: a test or an administrator expires a session.</summary>
     /// <returns>False if the session is unknown, is already closing, or can be expired only by the leader.</returns>
     public bool ExpireSession(long sessionId) => _housekeeping.TryExpire(sessionId);
+
+    /// <inheritdoc cref="SessionTracker.ShortenHold"/>
+    public bool ShortenHold() => _sessions.ShortenHold();
 
     /// <summary>Input: the free disk space has fallen below the reserve, or has recovered.</summary>
     public void SetDiskReserve(bool isReached) => _serving.SetDiskFull(isReached);

@@ -75,6 +75,9 @@ internal enum TraceKind
     /// <summary><c>/zookeeper</c> has a client's value, and the leader knows no earlier identity. The id is that value's zxid.</summary>
     IdentityLost,
 
+    /// <summary>The wait for new sessions after a restore has begun. The id is its length in milliseconds.</summary>
+    RestoreHold,
+
     /// <summary>The server has started or stopped serving clients.</summary>
     ServiceChanged,
     Note,

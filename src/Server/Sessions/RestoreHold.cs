@@ -10,6 +10,9 @@ internal static class RestoreHold
     /// <summary>No server assigns this id, because real ids contain a timestamp.</summary>
     public const long SessionId = 1;
 
+    /// <summary>The shortest wait. No token may be issued before the second of the new epoch has begun.</summary>
+    public const int MinMilliseconds = 1000;
+
     /// <summary>Returns the session that represents the wait, or null if sessions may open.</summary>
     public static Session? Find(SessionTable sessions) => sessions.TryGet(SessionId, out Session? hold) ? hold : null;
 }

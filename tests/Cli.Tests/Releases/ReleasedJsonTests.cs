@@ -118,6 +118,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunAsync(
             "status", "transfer 1", "backup backup.snapshot", "restore backup.snapshot --data-dir restored --skip-running-check",
             "members list", $"members add 2=127.0.0.1:{ports[1]}:{ports[2]} --client-port {ports[3]} --observer", "members remove 2");
+        await RunAsync("end-hold --yes");
     }
 
     private static void Configure(CoordinationServerOptions options)

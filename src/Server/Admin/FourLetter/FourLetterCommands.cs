@@ -140,6 +140,10 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private string ServerLines(ClientTraffic traffic)
     {
+        // This is the only command that is allowed by default, so 'coordination status' can rely on no other.
+        string hold = facts.HoldRemaining is { } rest
+            ? string.Create(CultureInfo.InvariantCulture, $"Restore hold remaining ms: {(long)rest.TotalMilliseconds}\n")
+            : "";
         ReplicaStatistics now = facts.Statistics;
         return string.Create(CultureInfo.InvariantCulture, $"""
             Latency min/avg/max: {now.Latency.Min}/{now.Latency.Average:0.0###}/{now.Latency.Max}
@@ -150,7 +154,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             Zxid: 0x{facts.LastZxid:x}
             Mode: {facts.Mode}
             Node count: {now.NodeCount}
-            {EnsembleCommands.ProposalLine(facts)}
+            {EnsembleCommands.ProposalLine(facts)}{hold}
             """);
     }
 }

@@ -12,7 +12,7 @@ namespace Coordination.Server.Admin;
 
 /// <summary>One command of the AdminServer.</summary>
 /// <param name="Names">The primary name, then its aliases.</param>
-/// <param name="Run">Returns the fields of the reply. Null for <see cref="BackupCommands"/> and <see cref="TransferCommand"/>.</param>
+/// <param name="Run">Returns the fields of the reply. Null for a command that has a class of its own.</param>
 internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? Run)
 {
     public string Name => Names[0];
@@ -50,6 +50,7 @@ internal static class AdminCommands
         new(["connections", "cons"], static call => AdminListings.Connections(call, brief: false)) { RunsOnLoop = true },
         new(["dirs"], static call => [("datadir_size", call.Disk!.DataBytes), ("logdir_size", call.Disk.LogBytes)]) { ReadsDisk = true },
         new(["dump"], AdminListings.Sessions) { RunsOnLoop = true },
+        new([EndHoldCommand.Name], null) { IsProtected = true, Method = "POST" },
         new(["environment", "env", "envi"], static _ => EnviCommand.Properties()) { NeedsQuorum = false },
         new(["get_trace_mask", "gtmk"], static call => [("tracemask", call.Server.TraceMask.Value)]) { NeedsQuorum = false },
         new(["hash"], static call => [("digests", call.Server.Digests.Newest().Select(Digest))]) { RunsOnLoop = true },

@@ -109,6 +109,12 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             return;
         }
 
+        if (command.Name == EndHoldCommand.Name)
+        {
+            await new EndHoldCommand(server, loop).RunAsync(context);
+            return;
+        }
+
         if (command.Run is not { } run)
         {
             await (command.Method == HttpMethods.Post ? backups.RestoreAsync(context) : backups.SnapshotAsync(context));

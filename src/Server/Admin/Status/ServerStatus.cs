@@ -26,6 +26,9 @@ internal sealed record ServerStatus
 
     public required bool IsMemoryNearlyFull { get; init; }
 
+    /// <summary>Whether new sessions are rejected after a restore.</summary>
+    public bool IsHeld { get; init; }
+
     /// <summary>Why the server cannot commit a write now, or null if it can.</summary>
     public required string? NotReadyReason { get; init; }
 

@@ -26,6 +26,8 @@ internal static class StatusCollector
             EnsembleMetrics.Add(metrics, peer, server.Metrics.Replication);
         metrics.Gauge("ready", notReady is null ? 1 : 0);
         metrics.Gauge("uptime", server.UptimeMilliseconds);
+        if (server.HoldRemaining is { } hold)
+            metrics.Gauge("restore_hold_remaining_ms", (long)hold.TotalMilliseconds);
         if (server.Options.Admin.IsOn)
             metrics.Gauge("admin_users", server.Options.Admin.Users.Count);
 
@@ -44,6 +46,7 @@ internal static class StatusCollector
             IsReadOnly = server.IsReadOnly,
             RefusesWrites = server.RefusesWrites,
             IsMemoryNearlyFull = MemoryMonitor.IsNearlyFull(server.Statistics),
+            IsHeld = server.HoldRemaining is not null,
             NotReadyReason = notReady,
             Metrics = metrics.ToImmutable(),
         };
@@ -54,6 +57,8 @@ internal static class StatusCollector
         { IsReadOnly: true } => "There is no leader. The server is in read-only mode.",
         { IsServing: false } or { Ensemble.Status.IsEstablished: false } => "There is no leader, or this member is still catching up with it.",
         { Ensemble.LeadsWithoutQuorum: true } => "This leader has too few followers to commit a write.",
+        { HoldRemaining: { } hold } => $"After a restore, no session opens for up to {TimeSpan.FromSeconds((long)hold.TotalSeconds)}. If "
+            + "all clients of the old ensemble have stopped, run 'coordination end-hold'.",
         { RefusesWrites: true } => "Writes are rejected because free disk space is below the reserve.",
         { Metrics.SyncBeganAt: not 0 and var began } when Stopwatch.GetElapsedTime(began) >= StuckSync =>
             $"An fsync of the transaction log has been running for more than {StuckSync.TotalSeconds} s.",

@@ -42,6 +42,8 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
             "Writes rejected because they would have grown the tree beyond its memory limit.", Number("memory_rejected_writes"));
         Gauge("coordination.server.tls.certificate.remaining", "s",
             "Time until a certificate of the server expires.", Number("tls_certificate_expiry_seconds", tag: "coordination.port"));
+        Gauge("coordination.server.restore.hold.remaining", "ms",
+            "Time until new sessions are accepted after a restore.", s => [new(s["restore_hold_remaining_ms"] ?? 0)]);
         Gauge("coordination.server.uptime", "ms", "Time since the server started.", Number("uptime"));
         Gauge("coordination.server.read.latency", "ms",
             "Time from receiving a read to responding, since startup or the last reset.", Percentiles("readlatency"));

@@ -12,11 +12,20 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     private readonly SessionExpiry _expiry = new(context.Options.TickMilliseconds);
     private readonly SessionIds _ids = new(context.Options.ServerId, context.Options.SessionIdSeedMilliseconds);
     private readonly TouchedSessions _touched = new();
+    private long _holdEndsAt;
 
     public LocalSessionTracker Local { get; } = local;
 
     /// <summary>When the next global session may expire.</summary>
     public long NextDeadline => _expiry.NextDeadline;
+
+    /// <summary>
+    /// The rest of the <see cref="RestoreHold"/>, or null if there is none. A learner counts from when it began to serve, so one that joined
+    /// late reports more than the leader.
+    /// </summary>
+    public TimeSpan? HoldRemaining => RestoreHold.Find(applied.State.Sessions) is { } hold
+        ? TimeSpan.FromMilliseconds(serving.IsServing ? Math.Max(0, _holdEndsAt - context.Now) : LengthOf(hold))
+        : null;
 
     public long NextId()
     {
@@ -51,11 +60,39 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     /// <summary>Gives every global session its full timeout, because a new leader does not know when each was last active.</summary>
     public void RenewAll()
     {
-        // A backup does not know the sessions that opened after it. They can have had any timeout up to the maximum.
-        if (RestoreHold.Find(applied.State.Sessions) is { } hold)
-            hold.NegotiatedMilliseconds = Math.Max(hold.TimeoutMilliseconds, context.Options.EffectiveMaxSessionTimeout);
+        BeginHold();
         foreach (Session session in applied.State.Sessions.Ordered())
             _expiry.Touch(session, context.Now);
+    }
+
+    /// <summary>Starts to time and reports the <see cref="RestoreHold"/>, if there is one.</summary>
+    public void BeginHold()
+    {
+        if (RestoreHold.Find(applied.State.Sessions) is not { } hold)
+            return;
+
+        hold.NegotiatedMilliseconds = LengthOf(hold);
+        _holdEndsAt = _expiry.DeadlineOf(context.Now, hold.NegotiatedMilliseconds);
+        context.Trace(TraceKind.RestoreHold, _holdEndsAt - context.Now, "");
+    }
+
+    /// <summary>
+    /// Lets the <see cref="RestoreHold"/> expire soon. It works on any member, because a learner reports the new timeout to the leader
+    /// like that of any session.
+    /// </summary>
+    /// <returns>False if there is no hold.</returns>
+    public bool ShortenHold()
+    {
+        if (RestoreHold.Find(applied.State.Sessions) is not { } hold)
+            return false;
+
+        if (serving.IsServing && !hold.IsClosing)
+        {
+            hold.NegotiatedMilliseconds = RestoreHold.MinMilliseconds;
+            Touch(hold);
+        }
+
+        return true;
     }
 
     /// <summary>
@@ -149,4 +186,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         _touched.Take();
         applied.State.Sessions.ForgetLeadership();
     }
+
+    // A backup does not know the sessions that opened after it. They can have had any timeout up to the maximum.
+    private int LengthOf(Session hold) => Math.Max(hold.TimeoutMilliseconds, context.Options.EffectiveMaxSessionTimeout);
 }

@@ -12,9 +12,6 @@ namespace Coordination.Server.Runtime.Backup;
 /// </summary>
 internal static class RestoredState
 {
-    /// <summary>No token may be issued before the second of the new epoch has begun.</summary>
-    private const int MinHoldMilliseconds = 1000;
-
     /// <summary>Removes the sessions, their ephemeral znodes and the member list, and adds a new identity.</summary>
     /// <param name="tree">The tree, which is changed.</param>
     /// <param name="epoch">The new epoch.</param>
@@ -22,7 +19,7 @@ internal static class RestoredState
     /// <param name="wallMilliseconds">The current Unix time.</param>
     public static RecoveredState Create(DataTree tree, int epoch, int holdMilliseconds, long wallMilliseconds)
     {
-        PersistedSession hold = new(RestoreHold.SessionId, Math.Max(holdMilliseconds, MinHoldMilliseconds));
+        PersistedSession hold = new(RestoreHold.SessionId, Math.Max(holdMilliseconds, RestoreHold.MinMilliseconds));
         RecoveredState state = new(tree, [hold], Zxid.Create(epoch, 0));
         foreach (long owner in tree.Indexes.SessionsWithEphemerals())
             Apply(owner, new CloseSessionTransaction([]));

@@ -72,7 +72,7 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
         bool isNew = frame.Length < SessionIdOffset + sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(frame[SessionIdOffset..]) == 0;
         if (_restore.IsRestoring || (isNew && RestoreHold.Find(replica.State.Sessions) is not null))
         {
-            _log.Runtime.SessionHeld(client.Connection.RemoteAddress);
+            _log.Runtime.SessionHeld(client.Connection.RemoteAddress, replica.HoldRemaining ?? TimeSpan.Zero);
         }
         else if (isNew && !replica.HasRoomForSessions && !_limits.OpensLocalSessions)
         {

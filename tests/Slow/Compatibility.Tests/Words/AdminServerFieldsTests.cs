@@ -29,7 +29,8 @@ public sealed partial class AdminServerFieldsTests
         (string theirIndex, string ourIndex) = await BothAsync("");
         string[] commands = [.. Link().Matches(theirIndex).Select(static match => match.Value)];
         Assert.Equal(
-            ["restore", "snapshot", "transfer_leadership"], Link().Matches(ourIndex).Select(static match => match.Value).Except(commands));
+            ["end_restore_hold", "restore", "snapshot", "transfer_leadership"],
+            Link().Matches(ourIndex).Select(static match => match.Value).Except(commands));
         Assert.Equal(26, commands.Length);
 
         foreach (string command in commands.Except(Open).Except(Protected).Append("unknown"))
