@@ -35,6 +35,45 @@ public sealed class BackupFileTests
         Assert.Equal([path], Directory.GetFileSystemEntries(tool.Directory.Path));
     }
 
+    [Theory]
+    [InlineData(1, "b")]
+    [InlineData(3, "b.gz")]
+    public async Task Overwrite_keeps_a_file_that_is_not_an_earlier_backup_of_the_same_ensemble(int members, string name)
+    {
+        await using TestTool tool = new();
+        (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");
+        string path = tool.Directory.Combine(name);
+        await File.WriteAllTextAsync(path, "This is not a backup.", Stop);
+
+        await using (EmbeddedEnsemble lost = await StartAsync())
+        {
+            Assert.Equal($"kept-1-{name}", await WriteAndBackUpAsync(lost, 1, "could not be verified"));
+            Assert.Null(await WriteAndBackUpAsync(lost, 1, ""));
+        }
+
+        // The new ensemble passes the zxid of the good backup.
+        byte[] good = await File.ReadAllBytesAsync(path, Stop);
+        await using EmbeddedEnsemble fresh = await StartAsync();
+        Assert.Equal($"kept-2-{name}", await WriteAndBackUpAsync(fresh, 20, "a different ensemble"));
+        Assert.Null(await WriteAndBackUpAsync(fresh, 1, ""));
+        Assert.Equal(good, await File.ReadAllBytesAsync(tool.Directory.Combine($"kept-2-{name}"), Stop));
+        Assert.Equal(3, Directory.GetFileSystemEntries(tool.Directory.Path).Length);
+
+        ValueTask<EmbeddedEnsemble> StartAsync() =>
+            EmbeddedEnsemble.StartAsync(members, new EmbeddedEnsembleOptions { Configure = ConfigureWithoutRateLimit }, Stop);
+
+        async Task<string?> WriteAndBackUpAsync(EmbeddedEnsemble ensemble, int writes, string warning)
+        {
+            await using CoordinationClient client = Connect(ensemble[1].ConnectionString);
+            for (int i = 0; i < writes; i++)
+                await client.CreateAsync("/item-", default, new CreateOptions { Kind = CreateKind.PersistentSequential }, Stop);
+
+            tool.Variables["COORDINATION_ADMIN"] = $"{ensemble[1].Host!.Http!.AdminEndpoint}";
+            CommandResult result = (await tool.RunAsync("backup", name, "--overwrite", "--json")).Expect(ExitCodes.Success, warning);
+            return Path.GetFileName(result.Json.GetProperty("kept").GetString());
+        }
+    }
+
     [Fact]
     public async Task Apaches_history_is_restored_to_a_past_point_twice_and_Apache_opens_the_result()
     {
@@ -69,8 +108,16 @@ public sealed class BackupFileTests
 
     private static int Epoch(CommandResult result) => result.Json.GetProperty("epoch").GetInt32();
 
-    private static CoordinationClient Connect(ApacheServer server) => CoordinationClient.Create(server.ConnectionString, static options =>
+    private static CoordinationClient Connect(ApacheServer server) => Connect(server.ConnectionString);
+
+    private static CoordinationClient Connect(string connectionString) => CoordinationClient.Create(connectionString, static options =>
         options.SessionTimeout = options.ConnectTimeout = options.OperationTimeout = TimeSpan.FromMinutes(1));
+
+    private static void ConfigureWithoutRateLimit(long id, CoordinationServerOptions options)
+    {
+        Configure(id, options);
+        options.Admin.RateLimitInterval = TimeSpan.Zero;
+    }
 
     private static void Configure(long id, CoordinationServerOptions options)
     {
