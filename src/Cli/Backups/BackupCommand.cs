@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.IO.Compression;
 using System.Net;
 using System.Text.Json;
-using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Backups;
@@ -15,7 +14,11 @@ internal sealed class BackupCommand : CliCommand
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(30);
 
     private readonly Argument<string> _file = new("file") { Description = "The file to write. A name that ends with .gz is compressed." };
-    private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Replace the file if it exists." };
+    private readonly Option<bool> _overwrite = new("--overwrite")
+    {
+        Description = "Replace the file if it exists. Unless it is an earlier backup of the same ensemble, it is kept under another name.",
+    };
+
     private readonly Option<TimeSpan?> _timeout = Formats.DurationOption("--timeout", "How long one server may take. The default is 30m.");
 
     public BackupCommand()
@@ -44,13 +47,14 @@ internal sealed class BackupCommand : CliCommand
             Uri server = await DownloadFromAnyAsync(call, http, servers, temporary, cancellationToken);
             using (IDiskFile written = PhysicalDisk.Instance.Open(temporary, DiskOpenMode.ReadWrite))
                 written.Sync();
-            PastState past = await Blocking.RunAsync(call, "Verifying", () => BackupFile.Load(PhysicalDisk.Instance, temporary), cancellationToken);
+            BackupSummary backup = await Blocking.RunAsync(call, "Verifying", () => BackupSummary.Read(temporary), cancellationToken);
+            string? kept = call.Get(_overwrite) ? await KeepPreviousAsync(call, path, backup, cancellationToken) : null;
             File.Move(temporary, path, call.Get(_overwrite));
             PhysicalDisk.Instance.SyncDirectory(Path.GetDirectoryName(path)!);
 
-            (string zxid, int znodes, long bytes) = (past.State.LastZxid.ToString(), past.State.Tree.Count, new FileInfo(path).Length);
+            (string zxid, int znodes, long bytes) = (backup.Zxid.ToString(), backup.Znodes, new FileInfo(path).Length);
             call.Output.Result(
-                new { File = path, Zxid = zxid, Znodes = znodes, Bytes = bytes, Server = server.Authority },
+                new { File = path, Zxid = zxid, Znodes = znodes, Bytes = bytes, Server = server.Authority, Kept = kept },
                 $"Saved and verified {Formats.Count(znodes, "znode")} at zxid {zxid} from {server.Authority} in {path} ({Formats.Bytes(bytes)}).");
             return ExitCodes.Success;
         }
@@ -58,6 +62,27 @@ internal sealed class BackupCommand : CliCommand
         {
             File.Delete(temporary);
         }
+    }
+
+    /// <summary>Renames the existing file unless the backup supersedes it. After a total loss, a scheduled job saves an empty tree.</summary>
+    /// <returns>The file's new path, or null if it may be replaced.</returns>
+    private static async Task<string?> KeepPreviousAsync(Invocation call, string path, BackupSummary backup, CancellationToken cancellationToken)
+    {
+        if (new FileInfo(path) is not { Exists: true, Length: > 0 })
+            return null;
+
+        string? reason = await Blocking.RunAsync(call, "Checking the existing file", () => backup.ReasonToKeep(path), cancellationToken);
+        if (reason is null)
+            return null;
+
+        // A prefix preserves the suffix, which selects the compression.
+        string kept = Enumerable.Range(1, int.MaxValue)
+            .Select(number => Path.Combine(Path.GetDirectoryName(path)!, $"kept-{number}-{Path.GetFileName(path)}"))
+            .First(static candidate => !Path.Exists(candidate));
+        File.Move(path, kept);
+        call.Output.Warning(
+            $"The previous {path} {reason}, so it was kept as {kept}. If data was lost, restore from that file. Otherwise, delete it.");
+        return kept;
     }
 
     private void CheckTarget(Invocation call, string path)
