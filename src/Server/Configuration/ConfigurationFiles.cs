@@ -17,7 +17,7 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     {
         if (!options.ReconfigEnabled)
             return null;
-        if (options.Ensemble.ConfigurationFile is not { } file)
+        if (options.Ensemble.ListFile is not { } file)
             return new EnsembleFile(disk, options.DataDirectory);
 
         DynamicConfigurationFiles files = new(disk, file);
@@ -44,7 +44,7 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
 
         // The options can date from a smaller ensemble, whose quorum would lack the writes since then. A zoo.cfg takes precedence over the
         // tree, as in Apache.
-        QuorumConfiguration? known = options.ConfigurationFile is null ? shown : null;
+        QuorumConfiguration? known = options.ListFile is null ? shown : null;
         if (options.Proposed is not { } proposed || proposed.Version <= (known ?? options.Members!).Version)
             return known;
 

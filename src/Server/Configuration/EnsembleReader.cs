@@ -27,6 +27,12 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         QuorumConfiguration members = ensemble.DynamicFile is { } dynamic
             ? ReadDynamic(dynamic, lines)
             : MembershipRules.Parse(file, () => QuorumConfiguration.Parse(lines));
+        if (ensemble.MembersInDataDirectory)
+        {
+            ReadStored(members, image);
+            return;
+        }
+
         RequireNewest(members);
         if (!_rules.IsEnsemble(members))
         {
@@ -35,12 +41,35 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
             return;
         }
 
+        DynamicConfigurationFiles files = new(PhysicalDisk.Instance, file);
+        QuorumConfiguration? proposed = options.ReconfigEnabled ? Read(files.ReadNext) : null;
+        Join(members, image, id => ConfigurationFiles.FindOwn(members, proposed, id));
+        ensemble.Proposed = proposed;
+        ensemble.Replaced = proposed is null ? null : Read(() => files.ReadReplacedBy(proposed));
+    }
+
+    /// <summary>A listed server that is not a stored member follows the leader without a vote.</summary>
+    private void ReadStored(QuorumConfiguration listed, ImageEnvironment image)
+    {
+        EnsembleOptions ensemble = options.Ensemble;
+        (options.ReconfigEnabled, ensemble.StandaloneEnabled) = (true, false);
+        options.CreateDatabase &= !ensemble.BootstrapsWhenAllEmpty;
+        if (listed.Members.Count == 0)
+            throw _rules.Wrong("coordination.membersInDataDir requires server.N lines");
+
+        StoredMembers stored = Read(() => StoredMembers.Read(options.DataDirectory, listed, warning => report.Warn($"{file}: {warning}")));
+        _ = _rules.IsEnsemble(stored.Committed);
+        Join(stored.Committed, image, id => stored.Committed.Find(id) ?? listed.Find(id));
+        (ensemble.Proposed, ensemble.HasNoPast) = (stored.Proposed, stored.IsDiscarded);
+    }
+
+    /// <summary>Makes this server a member, with the line that <paramref name="findOwn"/> returns for its id.</summary>
+    private void Join(QuorumConfiguration members, ImageEnvironment image, Func<long, QuorumMember?> findOwn)
+    {
         report.Collect(_rules.RequireLimits);
         long? wanted = image.IdFor(options.DataDirectory);
         long id = Read(() => MyIdFile.Find(PhysicalDisk.Instance, options.DataDirectory, wanted, options.ExtendedTypes));
-        DynamicConfigurationFiles files = new(PhysicalDisk.Instance, file);
-        QuorumConfiguration? proposed = options.ReconfigEnabled ? Read(files.ReadNext) : null;
-        if (ConfigurationFiles.FindOwn(members, proposed, id) is not { } own)
+        if (findOwn(id) is not { } own)
             throw _rules.Wrong(
                 $"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' gives this server the id {id}, but "
                 + $"the member list has no server.{id}. Correct the id or the list");
@@ -48,12 +77,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         if (TakeClientAddress(own, isMember: true) is { } conflict)
             throw _rules.Wrong(conflict);
         _rules.Seat(members, own);
-        if (!options.ReconfigEnabled)
-            return;
-
-        _rules.WarnOfWildcards(members);
-        ensemble.Proposed = proposed;
-        ensemble.Replaced = proposed is null ? null : Read(() => files.ReadReplacedBy(proposed));
+        if (options.ReconfigEnabled)
+            _rules.WarnOfWildcards(members);
     }
 
     /// <summary>

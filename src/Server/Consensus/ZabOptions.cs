@@ -57,6 +57,9 @@ internal sealed record ZabOptions
     /// <summary>Whether the member list is replicated. Otherwise the local list applies, with version 0.</summary>
     public bool ReconfigEnabled { get; init; }
 
+    /// <summary>Whether the settings supply only the first member list (<c>coordination.membersInDataDir</c>).</summary>
+    public bool StoresMembers { get; init; }
+
     /// <summary>How much delivered history stays in memory for synchronizing learners.</summary>
     public int MaxHistoryBytes { get; init; } = DefaultHistoryBytes;
 

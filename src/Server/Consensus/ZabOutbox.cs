@@ -201,5 +201,7 @@ internal enum PeerTraceKind
     QuarantineFull,
     DigestsDisagree,
     HistoryElsewhere,
+    VotersDiffer,
+    OtherEnsembleServes,
     WriteTooLarge,
 }

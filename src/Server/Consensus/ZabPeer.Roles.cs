@@ -56,7 +56,7 @@ internal sealed partial class ZabPeer
     /// <summary>Handles an election notification.</summary>
     public void Receive(long sid, in ElectionNotification notification)
     {
-        if (!Votes.Admits(sid, notification))
+        if (!Lists.Admits(sid, notification) || !Votes.Admits(sid, notification))
         {
             // The sender may still change its vote to this server, but only if this server is a candidate.
             Election.NoteSender(sid, Now);
@@ -107,6 +107,12 @@ internal sealed partial class ZabPeer
     /// <summary>Takes the role that the election has decided, if any, and sends the election's notifications.</summary>
     private void AdvanceElection()
     {
+        if (!IsTrusted && _role is LookingRole { IsElecting: true } && Election.Outcome is null && Lists.IsEnsembleNew)
+        {
+            IsTrusted = true;
+            BeginElection();
+        }
+
         while (_role is LookingRole { IsElecting: true } && Election.Outcome is { } outcome)
         {
             if (outcome.State != PeerState.Looking)
@@ -151,9 +157,10 @@ internal sealed partial class ZabPeer
         Statistics.ElectionTime.Add(Now - _roleSince);
 
         // The host repeats each link's last notification as a heartbeat while the event loop is busy, so it must show the new role.
+        // It also repeats it to a voter that returns without its disk, which must not take this member for an empty one.
         foreach (long voter in Election.Electorate.Voters)
         {
-            if (voter != Options.Sid && !IsObserver && Heartbeats.WantsAnnouncements(voter))
+            if (voter != Options.Sid && !IsObserver && (Options.StoresMembers || Heartbeats.WantsAnnouncements(voter)))
                 Election.Announce(voter);
         }
 

@@ -36,6 +36,7 @@ internal sealed partial class ZabPeer : IPeer
             Rejected = start.Rejected,
         };
         Votes = new VoteFilter(this);
+        Lists = new MemberListGuard(this, start.MayBootstrap);
         Digests = new DigestProbe(outbox, Guard);
         if (start.Recent is { } recent)
         {
@@ -53,6 +54,7 @@ internal sealed partial class ZabPeer : IPeer
             {
                 MyId = options.Sid,
                 AdoptsConfigurations = options.ReconfigEnabled,
+                AdoptsAnyFirstVersion = options.StoresMembers,
                 MaxEpochJump = options.MaxEpochJump,
                 MinInterval = options.MinNotificationInterval,
                 MaxInterval = options.MaxNotificationInterval,
@@ -169,6 +171,8 @@ internal sealed partial class ZabPeer : IPeer
 
     /// <summary>Keeps members with the wrong history out of elections.</summary>
     internal VoteFilter Votes { get; }
+
+    internal MemberListGuard Lists { get; }
 
     /// <summary>Takes the next entry that is committed and persisted, in zxid order.</summary>
     public bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry) => History.TryDeliver(out zxid, out entry);

@@ -21,6 +21,9 @@ internal sealed record ZabStart(
     /// <inheritdoc cref="HistoryGuard.Rejected"/>
     public CommitRecord? Rejected { get; init; }
 
+    /// <summary>Whether this empty member gets its vote once all other voters are known to be empty too.</summary>
+    public bool MayBootstrap { get; init; }
+
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 

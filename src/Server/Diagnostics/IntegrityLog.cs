@@ -32,6 +32,12 @@ internal sealed partial class IntegrityLog(ILogger logger)
             case PeerTraceKind.HistoryElsewhere:
                 LogHistoryElsewhere(logger, fact.Sid);
                 return true;
+            case PeerTraceKind.VotersDiffer:
+                LogVotersDiffer(logger, fact.Sid, fact.Detail);
+                return true;
+            case PeerTraceKind.OtherEnsembleServes:
+                LogOtherEnsembleServes(logger, fact.Sid);
+                return true;
             default:
                 return false;
         }
@@ -88,4 +94,14 @@ internal sealed partial class IntegrityLog(ILogger logger)
         "This member has no data, and does not found a new ensemble because server {Sid} has history, which may be the only copy. That "
         + "server's log says why it does not lead. See 'Empty members wait' in docs/repair.md")]
     private static partial void LogHistoryElsewhere(ILogger logger, long sid);
+
+    [LoggerMessage(755, LogLevel.Warning,
+        "Ignoring the votes of server {Sid}: {Detail}. Neither has stored a member list yet. Give all members the same server.N lines. If "
+        + "the ensemble has data, use the lines that it last ran with")]
+    private static partial void LogVotersDiffer(ILogger logger, long sid, string detail);
+
+    [LoggerMessage(756, LogLevel.Error,
+        "This member stays out until it is restarted, because its voter {Sid} serves another ensemble, and clients must not reach both. "
+        + "Decide which data to keep. See 'Foreign data' in docs/repair.md")]
+    private static partial void LogOtherEnsembleServes(ILogger logger, long sid);
 }

@@ -107,11 +107,13 @@ internal sealed class Member : IAsyncDisposable
             RepairsDamage = true,
             QuarantineLimit = options.Ensemble.QuarantineLimit,
             TrustsEmpty = ExpectedData.MayBeNew(disk, storage, options),
+            TrustsFirstSnapshot = !options.Ensemble.MembersInDataDirectory,
+            BootstrapsWhenAllEmpty = options.Ensemble.BootstrapsWhenAllEmpty,
         });
         try
         {
             if (!store.IsTrusted && store.Engine.Unusable is null)
-                log.Configuration(ExpectedData.ExplainMissing(storage));
+                log.Configuration(ExpectedData.ExplainMissing(storage, options.Ensemble.BootstrapsWhenAllEmpty));
 
             // The store has locked the directory.
             MyIdFile.WriteIfMissing(disk, options.DataDirectory, own.Id);
@@ -216,12 +218,12 @@ internal sealed class Member : IAsyncDisposable
             CultureInfo.InvariantCulture,
                 $"The stored data contains a newer member list (version {newer.Version:x}) than the one this server starts with: ");
         if (_proposed is null)
-            return found + (_options.ConfigurationFile is { } file
+            return found + (_options.ListFile is { } file
                 ? $"the list in '{file}' is used"
                 : "the newer list has too many voters and is ignored");
 
         string both = $"{found}a leader needs a quorum of both lists, and then the newer list takes effect";
-        return _options.ConfigurationFile is null
+        return _options.ListFile is null
             ? $"{both}. To use the list in the options instead, stop all members and leave an empty file '{EnsembleFile.Name}' in each "
               + "data directory. Acknowledged writes can be lost if a quorum of that list does not have the latest data"
             : both;
@@ -267,6 +269,7 @@ internal sealed class Member : IAsyncDisposable
         ElectionTimeout = Math.Max(MinElectionTimeout, (int)_options.HeartbeatTimeout.TotalMilliseconds),
         LimitsSizeForApache = options.ApacheIgnoresMaxRequestSize && options.MaxRequestSize > ApacheSizeLimit.MaxRequestBytes,
         ReconfigEnabled = options.ReconfigEnabled,
+        StoresMembers = _options.MembersInDataDirectory,
         HasObserverMasters = _options.ObserverMasterPort > 0,
         ForceSnapshot = _options.ForceSnapshots,
         MaxBytesOfReserve = reserve.ShareForWrites,

@@ -53,6 +53,12 @@ internal sealed record StorageOptions
     /// </summary>
     public bool TrustsEmpty { get; init; } = true;
 
+    /// <summary>Whether a member may vote if it has only the empty snapshot that an earlier start wrote to a new directory.</summary>
+    public bool TrustsFirstSnapshot { get; init; } = true;
+
+    /// <summary>Whether a member without data may get its vote without a leader's snapshot, and so needs the empty one.</summary>
+    public bool BootstrapsWhenAllEmpty { get; init; }
+
     /// <summary>Whether logs without any snapshot are replayed on an empty tree (<c>snapshot.trust.empty</c>).</summary>
     public bool TrustsMissingSnapshot { get; init; }
 

@@ -22,10 +22,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ $name }}-{{ last . }}.{{ $name }}-headless.{{ $root.Release.Namespace }}.svc.{{ $root.Values.clusterDomain }}
 {{- end -}}
 
-{{- define "coordination.bootstrap" -}}
-{{- ternary .Values.bootstrap .Release.IsInstall (kindIs "bool" .Values.bootstrap) -}}
-{{- end -}}
-
+{{/* The settings do not depend on the release's state, so a rollback and a tool that only renders are as safe as an upgrade. */}}
 {{- define "coordination.config" -}}
 dataDir=/data
 clientPort={{ .Values.ports.client }}
@@ -34,7 +31,9 @@ initLimit=10
 syncLimit=5
 standaloneEnabled=false
 quorumListenOnAllIPs=true
-db.autocreate={{ include "coordination.bootstrap" . }}
+db.autocreate=false
+coordination.membersInDataDir=true
+coordination.bootstrapWhenAllEmpty={{ ne (toString .Values.bootstrap) "false" }}
 coordination.retainHistoryInMinutes={{ int64 .Values.retainHistoryInMinutes }}
 4lw.commands.whitelist=srvr,ruok,mntr,conf
 admin.serverPort={{ .Values.ports.admin }}

@@ -161,6 +161,15 @@ public sealed class EnsembleOptions
     /// <summary>The <c>zoo.cfg</c> that contains or names the member list, or null if there is none.</summary>
     internal string? ConfigurationFile { get; set; }
 
+    /// <summary>Whether a <c>zoo.cfg</c> supplies only the first voters, and the addresses (<c>coordination.membersInDataDir</c>).</summary>
+    internal bool MembersInDataDirectory { get; set; }
+
+    /// <summary>Whether empty members found an ensemble if all voters are empty (<c>coordination.bootstrapWhenAllEmpty</c>).</summary>
+    internal bool BootstrapsWhenAllEmpty { get; set; }
+
+    /// <summary>The <c>zoo.cfg</c> that decides the member list, or null if the data directory does.</summary>
+    internal string? ListFile => MembersInDataDirectory ? null : ConfigurationFile;
+
     /// <summary>Whether this start discards the list stored in the data directory.</summary>
     internal bool StartsAnew { get; set; }
 

@@ -22,6 +22,12 @@ internal static class EnsembleSettings
             "The time limit for connecting to the leader. 0 means `initLimit`."),
         Setting.Optional("dynamicConfigFile", o => o.Ensemble.DynamicFile, (o, v) => o.Ensemble.DynamicFile = v,
             "The file that contains the member list. Its extension is the list's version, in hexadecimal."),
+        Setting.Switch("coordination.membersInDataDir", o => o.Ensemble.MembersInDataDirectory, (o, v) => o.Ensemble.MembersInDataDirectory = v,
+            "Whether the voters are [stored in `dataDir`](ensembles.md#run-members-from-a-generated-configuration), so that editing the "
+            + "`server.N` lines cannot change them. Turns `reconfigEnabled` on and `standaloneEnabled` off."),
+        Setting.Switch("coordination.bootstrapWhenAllEmpty", o => o.Ensemble.BootstrapsWhenAllEmpty, (o, v) => o.Ensemble.BootstrapsWhenAllEmpty = v,
+            "Whether members without data found an ensemble when all listed voters run and have no data. Turns `db.autocreate` off. "
+            + "Requires `coordination.membersInDataDir`."),
         Setting.Switch("standaloneEnabled", o => o.Ensemble.StandaloneEnabled, (o, v) => o.Ensemble.StandaloneEnabled = v,
             "Whether a member list with one voter means a standalone server."),
         new()
@@ -40,7 +46,8 @@ internal static class EnsembleSettings
             (o, v) => o.Ensemble.MaxTimeToWaitForEpoch = Optional(v),
             "Has no effect. A new leader steps down if too few followers connect within about 2 seconds.")
             with { Aliases = ["maxTimeToWaitForEpoch"] },
-    ]);
+    ])
+    { Check = static (options, report) => CheckStoredMembers(options.Ensemble, report) };
 
     public static SettingGroup Election { get; } = new("Election",
     [
@@ -69,6 +76,16 @@ internal static class EnsembleSettings
             (o, v) => o.Ensemble.MaxNotificationInterval = v,
             "The maximum delay before votes are resent. Non-voting servers wait at most 5000 ms."),
     ]);
+
+    private static void CheckStoredMembers(EnsembleOptions ensemble, ConfigurationReport report)
+    {
+        report.Require(
+            !ensemble.MembersInDataDirectory || ensemble is { ConfigurationFile: not null, DynamicFile: null },
+            "coordination.membersInDataDir requires a zoo.cfg file with server.N lines and without dynamicConfigFile");
+        report.Require(
+            !ensemble.BootstrapsWhenAllEmpty || ensemble.MembersInDataDirectory,
+            "coordination.bootstrapWhenAllEmpty requires coordination.membersInDataDir=true");
+    }
 
     private static bool IsRole(string text) => Enum.GetNames<QuorumRole>().Contains(text, StringComparer.OrdinalIgnoreCase);
 

@@ -16,6 +16,9 @@ internal sealed record ElectionOptions
     /// <summary>By how much the epoch of a newer configuration can exceed the known epochs and still be plausible.</summary>
     public int MaxEpochJump { get; init; } = 1 << 20;
 
+    /// <summary>Whether a server that knows no epoch adopts a configuration of any epoch, such as that of a restored ensemble.</summary>
+    public bool AdoptsAnyFirstVersion { get; init; }
+
     /// <summary>How long an election can last before the rules of <see cref="SearchProgress"/> apply, or 0 to turn them off.</summary>
     public int Timeout { get; init; }
 

@@ -18,6 +18,15 @@ internal sealed class Founding(int timeout)
     /// <summary>Whether a vote is for a candidate that has never been part of an ensemble and has no data.</summary>
     public static bool IsEmpty(in Vote vote) => vote.Zxid == Zxid.Zero && vote.PeerEpoch == 0;
 
+    /// <summary>Whether a notification shows that its sender, or the sender's candidate, has history.</summary>
+    public static bool ShowsHistory(in ElectionNotification notification)
+    {
+        // An epoch alone proves nothing about a candidate: its first election may have failed. Other senders do not report their log.
+        bool isCandidacy = notification.State == PeerState.Looking && notification.Zxid != Vote.Untrusted;
+        return notification.Zxid > Zxid.Zero || (!isCandidacy && notification.PeerEpoch > 0)
+            || IdentityView.Parse(notification.Extension).TreeAt > Zxid.Zero;
+    }
+
     /// <summary>An election begins. Only the first one waits for silent voters, so that new rounds cannot prolong the wait.</summary>
     public void Begin(long now) => _silenceEndsAt ??= now + timeout;
 
@@ -25,10 +34,7 @@ internal sealed class Founding(int timeout)
     /// <returns>Whether it says anything new.</returns>
     public bool Hear(long sender, in ElectionNotification notification)
     {
-        // An epoch alone proves nothing about a candidate: its first election may have failed. Other senders do not report their log.
-        bool isCandidacy = notification.State == PeerState.Looking && notification.Zxid != Vote.Untrusted;
-        bool hasHistory = notification.Zxid > Zxid.Zero || (!isCandidacy && notification.PeerEpoch > 0)
-            || IdentityView.Parse(notification.Extension).TreeAt > Zxid.Zero;
+        bool hasHistory = ShowsHistory(notification);
         bool isNew = !_hasHistory.TryGetValue(sender, out bool known) || known != hasHistory;
         _hasHistory[sender] = hasHistory;
         return isNew;

@@ -211,7 +211,7 @@ internal sealed partial class LeaderElection
     private bool IsPlausible(QuorumConfiguration newer)
     {
         long known = Math.Max(new Zxid(Electorate.Committed.Version).Epoch, _candidacy?.CurrentEpoch ?? 0);
-        return new Zxid(newer.Version).Epoch - known <= options.MaxEpochJump;
+        return (known == 0 && options.AdoptsAnyFirstVersion) || new Zxid(newer.Version).Epoch - known <= options.MaxEpochJump;
     }
 
     /// <summary>Ends the election if the notification has a newer configuration. The caller activates it and starts again.</summary>
@@ -226,7 +226,7 @@ internal sealed partial class LeaderElection
     }
 
     /// <summary>Returns null for an invalid configuration or one without a quorum. The vote that carried it still counts.</summary>
-    private static QuorumConfiguration? Read(string text)
+    public static QuorumConfiguration? Read(string text)
     {
         try
         {

@@ -36,6 +36,7 @@ internal sealed class VoteFilter(ZabPeer peer)
         if (peer.Guard.IsForeign(sid, IdentityView.Parse(notification.Extension)))
         {
             Refuse(sid, isLooking);
+            peer.Lists.HearForeign(sid, hasLeader: !isLooking);
             return false;
         }
 
@@ -60,7 +61,12 @@ internal sealed class VoteFilter(ZabPeer peer)
     private void Refuse(long sid, bool isLooking)
     {
         if (peer.Membership.LastSeen.Find(sid) is null && !peer.Membership.IsVoter(sid))
+        {
+            // The sender counts this member as a voter, and must learn that another ensemble serves here. It does not answer that.
+            if (peer.Options.StoresMembers && isLooking && peer.Election.State != PeerState.Looking)
+                peer.Election.Announce(sid);
             return;
+        }
 
         // If the other ensemble has a leader and this member has none, this member is the one that is kept out.
         if (!isLooking && !peer.Status.IsEstablished)

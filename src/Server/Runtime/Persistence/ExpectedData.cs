@@ -71,12 +71,15 @@ internal static class ExpectedData
     }
 
     /// <summary>The advice for a member that has no data and no permission. An ensemble of such members would wait forever.</summary>
-    public static string ExplainMissing(StorageOptions storage) =>
-        $"There is no data in '{storage.SnapshotFiles}', and db.autocreate is off: this member does not vote until it has synchronized "
-        + "with a leader. If the whole ensemble is new, stop all members, create an empty file such as "
-        + $"'{PermissionIn(storage.DataDirectory)}' on each, and start them. If one member has data, create the file on only as many "
-        + "others as it needs for a quorum (one, in an ensemble of three). Otherwise the empty members can form a quorum on their own, "
-        + "and the data is lost";
+    public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
+        ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
+          + "every listed voter runs and has no data either. If the members with data are too few for a quorum, see 'Replace a member "
+          + "that lost its data' in docs/ensembles.md"
+        : $"There is no data in '{storage.SnapshotFiles}', and db.autocreate is off: this member does not vote until it has synchronized "
+          + "with a leader. If the whole ensemble is new, stop all members, create an empty file such as "
+          + $"'{PermissionIn(storage.DataDirectory)}' on each, and start them. If one member has data, create the file on only as many "
+          + "others as it needs for a quorum (one, in an ensemble of three). Otherwise the empty members can form a quorum on their own, "
+          + "and the data is lost";
 
     /// <summary>Apache looks for the file in the log directory, but its script writes it to the data directory. Both count here.</summary>
     private static string PermissionIn(string directory) => Path.Combine(directory, Permission);

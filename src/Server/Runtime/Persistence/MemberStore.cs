@@ -48,7 +48,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     public string? AcceptedLoss { get; private init; }
 
     /// <summary>Whether the recovered history may count in an election. See <see cref="StorageOptions.TrustsEmpty"/>.</summary>
-    public bool IsTrusted => Engine.Unusable is null && (_options.TrustsEmpty || AcceptedLoss is not null || Engine.Recovery.Snapshot is not null);
+    public bool IsTrusted => Engine.Unusable is null
+        && (_options.TrustsEmpty || AcceptedLoss is not null || (Engine.Recovery.Snapshot is not null && (_options.TrustsFirstSnapshot || !IsBlank)));
 
     /// <summary>The highest epoch that this member has accepted from a prospective leader.</summary>
     public int AcceptedEpoch => Epochs.Accepted;
@@ -64,6 +65,11 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
 
     /// <inheritdoc/>
     public bool IsSnapshotDue => Engine.IsSnapshotDue;
+
+    /// <summary>Whether this member has no transaction, and has never synchronized with a leader.</summary>
+    private bool IsBlank => Engine.Unusable is null && Engine.Last == Zxid.Zero && CurrentEpoch == 0;
+
+    private bool MayBootstrap => _options.BootstrapsWhenAllEmpty && IsBlank;
 
     private bool IsRejected => Engine.Unusable == RejectedHistory.Reason;
 
@@ -189,6 +195,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         {
             Record = IsRejected ? CommitRecord.None : _record,
             Rejected = IsRejected ? _record : null,
+            MayBootstrap = MayBootstrap,
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
             MayDiscard = AcceptedLoss is not null || IsRejected,
             QuarantineRoom = _quarantine.Room,
@@ -220,7 +227,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             return null;
         }
 
-        if (found.Snapshot is null && IsTrusted)
+        if (found.Snapshot is null && (IsTrusted || MayBootstrap))
         {
             using SnapshotFileWriter file = Engine.BeginSnapshot(state.LastZxid);
             new ReceivedState(state).WriteTo(file);
