@@ -1,4 +1,4 @@
-# The number of voting members. Choose it before you install: changing it later can split the quorum.
+# The number of pods: 1, 3, 5 or 7. At the first start they all become voters. Later, only `coordination members` changes the voters.
 replicas: 3
 
 # Build the image from deploy/Dockerfile and push it to your own registry.
@@ -9,8 +9,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Whether a member without data may vote. A new ensemble needs that once. Afterwards it is a risk, because a member that has lost its
-# volume could help elect a leader that lacks recent writes. The default, null, means true for `helm install` and false for `helm upgrade`.
+# Whether a new ensemble starts when the volumes of all pods are empty. null means true. With false, such pods stay unready instead.
 bootstrap: null
 
 ports:
@@ -25,10 +24,52 @@ clusterDomain: cluster.local
 # How much history to keep for a point-in-time restore. 0 keeps only the last three snapshots and their logs.
 retainHistoryInMinutes: 1440
 
-# A Secret with the superuser's digest (user:hash). `coordination backup` and `coordination transfer` authenticate as that user.
+# A Secret with the superuser's digest (user:hash). `coordination members`, `backup` and `transfer` authenticate as that user.
 superuser:
   existingSecret: ""
   key: superDigest
+  # Only the backup jobs need the user's name, and the key of its password.
+  user: super
+  passwordKey: password
+
+# Each Secret has the keys tls.crt, tls.key and ca.crt, as cert-manager writes them. Members reload renewed certificates.
+tls:
+  client:
+    # true or false. Without a Secret, null means false.
+    enabled: null
+    existingSecret: ""
+    # Whether clients must present a certificate: need, want or none. With none, the Secret needs no ca.crt.
+    clientAuth: need
+    # Whether the client port also accepts plaintext, while you move the clients to TLS.
+    allowPlaintext: false
+  members:
+    enabled: null
+    existingSecret: ""
+    # To turn TLS on in a running ensemble, upgrade three times: with accept, prefer and require.
+    mode: require
+
+# A Secret with 16 to 4096 random bytes, which make session passwords unguessable.
+sessionSecret:
+  existingSecret: ""
+  key: secret
+
+# Needs the Prometheus Operator. Its Prometheus usually selects ServiceMonitors by label.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  # Empty means the interval of Prometheus.
+  interval: ""
+
+# Needs the superuser's password in superuser.existingSecret.
+backup:
+  enabled: false
+  existingClaim: ""
+  # Cron schedules by name. Each keeps one file, which it replaces with a verified backup. Empty means daily and weekly.
+  schedules: {}
+
+# The pods' user and group. The group also owns the volumes. On OpenShift, set both to "auto", so that the cluster assigns them.
+runAsUser: 1654
+runAsGroup: 1654
 
 # More zoo.cfg keys. They override those of the chart.
 config: {}
@@ -59,6 +100,7 @@ networkPolicy:
 # How long a member may take to load its data.
 startupTimeoutSeconds: 600
 
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -29,7 +29,9 @@ internal static class ConfigurationZnode
         if (state.Tree.Find(ReconfigOperation.ConfigPath) is not { } znode)
             return;
 
-        bool isNewer = configuration.Version > znode.Stat.Mzxid || znode.Data.Length == 0;
+        // A stored list takes its addresses from zoo.cfg, so they can change within one version.
+        bool isNewer = configuration.Version > znode.Stat.Mzxid || znode.Data.Length == 0
+            || (context.Ensemble!.Options.StoresMembers && configuration.Version == znode.Stat.Mzxid);
         if (context.Ensemble!.Options.ReconfigEnabled && !isNewer)
             return;
 

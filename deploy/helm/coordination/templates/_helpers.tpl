@@ -22,30 +22,80 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ $name }}-{{ last . }}.{{ $name }}-headless.{{ $root.Release.Namespace }}.svc.{{ $root.Values.clusterDomain }}
 {{- end -}}
 
-{{/* The settings do not depend on the release's state, so a rollback and a tool that only renders are as safe as an upgrade. */}}
-{{- define "coordination.config" -}}
-dataDir=/data
-clientPort={{ .Values.ports.client }}
-tickTime=2000
-initLimit=10
-syncLimit=5
-standaloneEnabled=false
-quorumListenOnAllIPs=true
-db.autocreate=false
-coordination.membersInDataDir=true
-coordination.bootstrapWhenAllEmpty={{ ne (toString .Values.bootstrap) "false" }}
-coordination.retainHistoryInMinutes={{ int64 .Values.retainHistoryInMinutes }}
-4lw.commands.whitelist=srvr,ruok,mntr,conf
-admin.serverPort={{ .Values.ports.admin }}
-coordination.adminUsers=super
-admin.snapshot.enabled={{ not (empty .Values.superuser.existingSecret) }}
-admin.restore.enabled=false
-metricsProvider.httpPort={{ .Values.ports.metrics }}
-{{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
-server.{{ $id }}={{ include "coordination.host" (list $ $id) }}:{{ $.Values.ports.quorum }}:{{ $.Values.ports.election }};{{ $.Values.ports.client }}
+{{/*
+A value that release 0.1.1 did not have, as a string. The argument is a list of the root context, the dotted path and the default.
+`helm upgrade --reuse-values` keeps the old chart's defaults instead of reading values.yaml, so any part of the path can be missing.
+*/}}
+{{- define "coordination.value" -}}
+{{- $value := (first .).Values -}}
+{{- range splitList "." (index . 1) }}{{ $value = index ($value | default dict) . }}{{ end -}}
+{{- $value = ternary (last .) $value (kindIs "invalid" $value) -}}
+{{- ternary $value (toJson $value) (kindIs "string" $value) -}}
+{{- end -}}
+
+{{/* The name of a TLS Secret, or nothing if that TLS is off. The argument is a list of the root context and "client" or "members". */}}
+{{- define "coordination.tlsSecret" -}}
+{{- $tls := index ((first .).Values.tls | default dict) (last .) | default dict -}}
+{{- if $tls.enabled -}}
+{{- required (printf "tls.%s.enabled needs tls.%s.existingSecret: a Secret with tls.crt, tls.key and ca.crt" (last .) (last .)) $tls.existingSecret -}}
+{{- else if and $tls.existingSecret (ne (toString $tls.enabled) "false") -}}
+{{- fail (printf "tls.%s.existingSecret has no effect unless tls.%s.enabled is true. Set it to true or false" (last .) (last .)) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The Secrets that a member mounts under /secrets, as YAML. */}}
+{{- define "coordination.secrets" -}}
+{{- with include "coordination.tlsSecret" (list . "client") }}
+client-tls: {{ quote . }}
 {{- end }}
-{{- range $key, $value := .Values.config }}
-{{- /* Helm reads every number in a values file as a float, and would print a large one with an exponent. */}}
-{{ $key }}={{ ternary $value (toJson $value) (kindIs "string" $value) }}
+{{- with include "coordination.tlsSecret" (list . "members") }}
+member-tls: {{ quote . }}
+{{- end }}
+{{- with (.Values.sessionSecret).existingSecret }}
+session: {{ quote . }}
+{{- end }}
+{{- end -}}
+
+{{/* The labels of a pod apart from the chart's own, which select it. */}}
+{{- define "coordination.podLabels" -}}
+{{- range $key, $value := .Values.podLabels }}
+{{- if hasKey (include "coordination.labels" $ | fromYaml) $key }}{{ fail (printf "podLabels must not set %s, which the chart sets" $key) }}{{ end }}
+{{ quote $key }}: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+{{- end }}
+{{- end -}}
+
+{{- define "coordination.image" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion | toString) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+{{- end -}}
+
+{{/* What the pods of members and of backups have in common. */}}
+{{- define "coordination.podSettings" -}}
+{{- $user := include "coordination.value" (list . "runAsUser" 1654) -}}
+{{- $group := include "coordination.value" (list . "runAsGroup" 1654) -}}
+automountServiceAccountToken: false
+# The variables of a service named "zookeeper" or "coordination" would look like settings.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  {{- if ne $user "auto" }}
+  runAsUser: {{ $user }}
+  {{- end }}
+  {{- if ne $group "auto" }}
+  runAsGroup: {{ $group }}
+  fsGroup: {{ $group }}
+  {{- end }}
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with index $.Values $key }}
+{{ dict $key . | toYaml }}
+{{- end }}
 {{- end }}
 {{- end -}}

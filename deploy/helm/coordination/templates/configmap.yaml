@@ -1,3 +1,4 @@
+{{- include "coordination.checks" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,3 +1,4 @@
+{{- $secrets := include "coordination.secrets" . | fromYaml -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -11,7 +12,7 @@ spec:
   # The pod's ordinal is its member id.
   ordinals:
     start: 1
-  # The first member cannot become ready until a second one runs. Updates still replace one pod at a time.
+  # The first member cannot become ready until the others run. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -22,24 +23,15 @@ spec:
     metadata:
       labels:
         {{- include "coordination.labels" . | nindent 8 }}
+        {{- with include "coordination.podLabels" . }}{{ trim . | nindent 8 }}{{ end }}
       annotations:
         checksum/config: {{ include "coordination.config" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      automountServiceAccountToken: false
-      # The variables of a service named "zookeeper" would look like settings.
-      enableServiceLinks: false
+      {{- include "coordination.podSettings" . | nindent 6 }}
       terminationGracePeriodSeconds: 30
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
-        fsGroup: 1654
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           {{- if eq .Values.antiAffinity "required" }}
@@ -58,15 +50,9 @@ spec:
                   matchLabels:
                     {{- include "coordination.selector" $ | nindent 20 }}
             {{- end }}
-      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-      {{- with index $.Values $key }}
-      {{- dict $key . | toYaml | nindent 6 }}
-      {{- end }}
-      {{- end }}
       containers:
         - name: server
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion | toString) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "coordination.image" . | nindent 10 }}
           args: [/conf/zoo.cfg]
           env:
             - name: ZOO_MY_ID
@@ -112,17 +98,17 @@ spec:
             failureThreshold: 2
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
           volumeMounts:
             - name: data
               mountPath: /data
             - name: config
               mountPath: /conf
               readOnly: true
+            {{- range $name, $secret := $secrets }}
+            - name: secret-{{ $name }}
+              mountPath: /secrets/{{ $name }}
+              readOnly: true
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -130,6 +116,13 @@ spec:
         - name: config
           configMap:
             name: {{ include "coordination.name" . }}
+        {{- range $name, $secret := $secrets }}
+        - name: secret-{{ $name }}
+          secret:
+            secretName: {{ quote $secret }}
+            # 0440: the pod's fsGroup may read it.
+            defaultMode: 288
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

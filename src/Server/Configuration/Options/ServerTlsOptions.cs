@@ -34,6 +34,9 @@ public sealed class CertificateStoreFile
 
     /// <summary>The format (<c>.type</c>): <c>PEM</c>, <c>PKCS12</c> or <c>JKS</c>. If null, the file extension determines it.</summary>
     public string? Type { get; set; }
+
+    /// <summary>The path of a PEM file with the private key of a PEM key store (<c>.keyPath</c>), or null if the store contains it.</summary>
+    public string? KeyPath { get; set; }
 }
 
 /// <summary>

@@ -14,6 +14,7 @@ internal static partial class PathValue
         setting.Key is "dataDir" or "dataLogDir" or "dynamicConfigFile" or "java.security.auth.login.config" or "java.security.krb5.conf"
             or "coordination.ensembleSecretFile"
         || setting.Key.EndsWith(".location", StringComparison.Ordinal)
+        || setting.Key.EndsWith(".keyPath", StringComparison.Ordinal)
         || setting.Key.EndsWith(".passwordPath", StringComparison.Ordinal);
 
     /// <summary>Returns the path to use, and warns if it differs from the value or from the intended path.</summary>

@@ -78,6 +78,7 @@ internal static class QuorumSecuritySettings
     private static IEnumerable<ServerSetting> TlsKeys() =>
     [
         .. TlsSettings.Store("ssl.quorum.keyStore", o => o.QuorumTls.KeyStore, "this member's certificate, chain and private key"),
+        TlsSettings.KeyPath("ssl.quorum.keyStore", o => o.QuorumTls.KeyStore),
         .. TlsSettings.Store("ssl.quorum.trustStore", o => o.QuorumTls.TrustStore, "the trusted certificates for other members"),
         .. TlsSettings.Handshake("ssl.quorum", o => o.QuorumTls.Common, "peer"),
         Setting.Switch("ssl.quorum.hostnameVerification", o => o.QuorumTls.VerifyHostNames, (o, v) => o.QuorumTls.VerifyHostNames = v,

@@ -25,6 +25,7 @@ internal static class TlsSettings
         Setting.Switch("client.portUnification", o => o.Tls.OnClientPort, (o, v) => o.Tls.OnClientPort = v,
             "Whether `clientPort` accepts TLS as well as plaintext."),
         .. Store("ssl.keyStore", o => o.Tls.KeyStore, "the server's certificate, chain and private key"),
+        KeyPath("ssl.keyStore", o => o.Tls.KeyStore),
         .. Store("ssl.trustStore", o => o.Tls.TrustStore, "the trusted roots for client certificates"),
         .. Handshake("ssl", o => o.Tls, "client"),
         Setting.Switch("ssl.clientHostnameVerification", o => o.Tls.VerifyClientAddress, (o, v) => o.Tls.VerifyClientAddress = v,
@@ -113,6 +114,11 @@ internal static class TlsSettings
             Show = options => file(options).Type ?? "",
         },
     ];
+
+    /// <summary>The key for a private key in its own file, as in a Kubernetes TLS Secret. Apache ZooKeeper has no such key.</summary>
+    public static ServerSetting KeyPath(string store, Func<CoordinationServerOptions, CertificateStoreFile> file) =>
+        Setting.Optional($"coordination.{store}.keyPath", o => file(o).KeyPath, (o, v) => file(o).KeyPath = v,
+            $"A PEM file that contains the private key, if `{store}.location` is a PEM file without it.");
 
     /// <summary>A key that selects an implementation in Apache ZooKeeper. Only one value is supported.</summary>
     private static ServerSetting Only(string key, string value) => new()

@@ -21,7 +21,8 @@ internal static class CertificateFiles
             string password = PasswordOf(file);
             return TypeOf(file) switch
             {
-                "PEM" => LoadPem(Encoding.UTF8.GetString(bytes), password),
+                "PEM" => LoadPem(Encoding.UTF8.GetString([.. bytes, (byte)'\n', .. ReadOptional(file.KeyPath)]), password),
+                _ when file.KeyPath is { Length: > 0 } => throw new InvalidDataException("a separate key file requires the store type PEM"),
 
                 // Java reads either format under both names, and keytool writes PKCS12 into a .jks file by default.
                 "PKCS12" or "JKS" => bytes is [DerSequence, ..]
@@ -38,14 +39,13 @@ internal static class CertificateFiles
         }
     }
 
-    /// <summary>Hashes a store and its password file, because a renewal can replace the two at different times.</summary>
+    /// <summary>Hashes a store with its password and key files, because a renewal can replace them at different times.</summary>
     public static byte[] Fingerprint(CertificateStoreFile file)
     {
         if (file.Location is null)
             return [];
 
-        byte[] content = SHA256.HashData(ReadBounded(file.Location));
-        return file.PasswordPath is { Length: > 0 } path ? [.. content, .. SHA256.HashData(ReadBounded(path))] : content;
+        return [.. new[] { file.Location, file.PasswordPath, file.KeyPath }.SelectMany(static path => SHA256.HashData(ReadOptional(path)))];
     }
 
     private static string TypeOf(CertificateStoreFile file) => file.Type?.ToUpperInvariant() ?? Path.GetExtension(file.Location!).ToUpperInvariant() switch
@@ -59,6 +59,8 @@ internal static class CertificateFiles
     private static string PasswordOf(CertificateStoreFile file) => file.PasswordPath is { Length: > 0 } path
         ? Encoding.UTF8.GetString(ReadBounded(path)).TrimEnd('\r', '\n')
         : file.Password ?? "";
+
+    private static byte[] ReadOptional(string? path) => string.IsNullOrEmpty(path) ? [] : ReadBounded(path);
 
     private static byte[] ReadBounded(string path)
     {

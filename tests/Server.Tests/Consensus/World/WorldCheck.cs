@@ -1,5 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.World;
 
@@ -119,7 +120,8 @@ internal sealed class WorldCheck(SmallWorld world)
 
     private void SentPromise(WorldPeer peer, LinkState state, in QuorumPacketView packet)
     {
-        Assert.True(packet.Zxid == peer.Disk.Last || packet.Zxid == Zxid.Zero, $"{peer} says {packet.Zxid}");
+        Zxid last = peer.Core!.IsTrusted ? peer.Disk.Last : Vote.Untrusted;
+        Assert.True(packet.Zxid == last || packet.Zxid == Zxid.Zero, $"{peer} says {packet.Zxid}");
         Assert.Equal(peer.Disk.AcceptedEpoch, state.Epoch);
         state.LearnerLast = packet.Zxid;
         _promised[peer.Sid] = state.Epoch;

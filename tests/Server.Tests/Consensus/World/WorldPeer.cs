@@ -42,11 +42,12 @@ internal sealed class WorldPeer(SmallWorld world, long sid) : IPeerEvents
         ? $"{Sid} down, disk ({Disk.AcceptedEpoch}, {Disk.CurrentEpoch}, {Disk.Last})"
         : $"{Sid} {Core.Status}, tree {Tree.Count}, disk ({Disk.AcceptedEpoch}, {Disk.CurrentEpoch}, {Disk.Last}), committed {Core.LastCommitted}";
 
-    public void Start()
+    public void Start() => Start(new ZabStart(Disk.Last, Disk.AcceptedEpoch, Disk.CurrentEpoch, world.Configuration));
+
+    public void Start(ZabStart start)
     {
         _outbox = new ZabOutbox();
-        Core = new ZabPeer(
-            world.OptionsOf(Sid), new ZabStart(Disk.Last, Disk.AcceptedEpoch, Disk.CurrentEpoch, world.Configuration), _outbox, this);
+        Core = new ZabPeer(world.OptionsOf(Sid), start, _outbox, this);
         Tree = [.. Disk.Log];
         IsServing = false;
         Turn(static _ => { });

@@ -14,7 +14,6 @@ namespace Coordination.Cli.Slow.Tests.Servers;
 public sealed class DeploymentTests : IAsyncDisposable
 {
     private static readonly string Root = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
-    private static readonly string Chart = Path.Combine(Root, "deploy/helm/coordination");
 
     private static readonly string[] OnLoopback =
     [
@@ -32,10 +31,9 @@ public sealed class DeploymentTests : IAsyncDisposable
     [Fact]
     public async Task The_charts_members_form_a_quorum_and_pass_its_probes()
     {
-        await HelmAsync("lint", "--strict", Chart);
-        string manifests = await HelmAsync("template", "shop", Chart, "--namespace", "prod");
-        string configuration =
-            string.Join('\n', Find(manifests, @"zoo\.cfg: \|\n((?:    .*\n)+)").Single()[0].Split('\n').Select(static line => line.Trim()));
+        await HelmChart.RunAsync(_tool.Directory, "lint", "--strict", HelmChart.Folder);
+        string manifests = await HelmChart.RunAsync(_tool.Directory, "template", "shop", HelmChart.Folder, "--namespace", "prod");
+        string configuration = HelmChart.ConfigurationIn(manifests);
         Dictionary<string, string> named = Find(manifests, @"- name: (\w+)\s+containerPort: (\d+)")
             .ToDictionary(static port => port[0], static port => port[1]);
         Dictionary<string, string[]> probes = Find(manifests, @"(\w+)Probe:\s+httpGet:\s+path: (\S+)\s+port: (\w+)")
@@ -75,17 +73,6 @@ public sealed class DeploymentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_an_upgrade_a_member_without_data_does_not_vote()
-    {
-        string[] template = ["template", Chart, "--show-only", "templates/configmap.yaml"];
-
-        Assert.Contains("db.autocreate=true", await HelmAsync(template), StringComparison.Ordinal);
-        Assert.Contains("db.autocreate=false", await HelmAsync([.. template, "--is-upgrade"]), StringComparison.Ordinal);
-        Assert.Contains("db.autocreate=false", await HelmAsync([.. template, "--set", "bootstrap=false"]), StringComparison.Ordinal);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => HelmAsync([.. template, "--set", "replicas=2"]));
-    }
-
-    [Fact]
     public async Task The_variables_of_the_image_and_the_Compose_file_form_a_quorum()
     {
         string compose = await File.ReadAllTextAsync(Path.Combine(Root, "deploy/compose.yaml"), Cancellation);
@@ -118,17 +105,6 @@ public sealed class DeploymentTests : IAsyncDisposable
         .. Regex.Matches(text, pattern, RegexOptions.None, Hang.Limit)
             .Select(static match => match.Groups.Values.Skip(1).Select(static group => group.Value).ToArray()),
     ];
-
-    private Task<string> HelmAsync(params string[] arguments)
-    {
-        string? helm = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Append(Path.Combine(Root, "artifacts/tools/bin"))
-            .Select(static directory => Path.Combine(directory, "helm")).FirstOrDefault(File.Exists);
-        Assert.SkipWhen(helm is null && Environment.GetEnvironmentVariable(Peers.RequiredVariable) != "1", "Run eng/install-helm.sh.");
-        Assert.True(helm is not null, "helm is not installed. Run eng/install-helm.sh.");
-        var variables = new Dictionary<string, string?> { ["HOME"] = _tool.Directory.Path, ["KUBECONFIG"] = null };
-        return ProcessRunner.CheckAsync(helm, arguments, new() { Environment = variables, Timeout = Hang.Limit }, Cancellation);
-    }
 
     private int Port(int member, string port) =>
         _ports.TryGetValue((member, port), out int mapped) ? mapped : _ports[(member, port)] = LoopbackPort.Free();

@@ -1,0 +1,82 @@
+{{/* The members' zoo.cfg. It does not depend on the release's state, so a rollback and a tool that only renders are as safe as an upgrade. */}}
+{{- define "coordination.config" -}}
+{{- $clientTls := include "coordination.tlsSecret" (list . "client") -}}
+{{- $hasPlaintext := or (not $clientTls) ((.Values.tls).client).allowPlaintext -}}
+dataDir=/data
+{{ ternary "clientPort" "secureClientPort" (not (empty $hasPlaintext)) }}={{ .Values.ports.client }}
+tickTime=2000
+initLimit=10
+syncLimit=5
+standaloneEnabled=false
+quorumListenOnAllIPs=true
+db.autocreate=false
+coordination.membersInDataDir=true
+coordination.bootstrapWhenAllEmpty={{ include "coordination.value" (list . "bootstrap" true) }}
+coordination.retainHistoryInMinutes={{ int64 .Values.retainHistoryInMinutes }}
+4lw.commands.whitelist=srvr,ruok,mntr,conf
+admin.serverPort={{ .Values.ports.admin }}
+coordination.adminUsers=super
+admin.snapshot.enabled={{ not (empty .Values.superuser.existingSecret) }}
+admin.restore.enabled=false
+metricsProvider.httpPort={{ .Values.ports.metrics }}
+{{- if $clientTls }}
+{{- $clientAuth := include "coordination.value" (list . "tls.client.clientAuth" "need") }}
+client.portUnification={{ not (empty $hasPlaintext) }}
+client.certReload=true
+ssl.clientAuth={{ $clientAuth }}
+{{- include "coordination.stores" (list "ssl" "client-tls" (ne $clientAuth "none")) }}
+{{- end }}
+{{- if include "coordination.tlsSecret" (list . "members") }}
+{{- $mode := include "coordination.value" (list . "tls.members.mode" "require") }}
+sslQuorum={{ ne $mode "accept" }}
+portUnification={{ ne $mode "require" }}
+sslQuorumReloadCertFiles=true
+{{- include "coordination.stores" (list "ssl.quorum" "member-tls" true) }}
+{{- end }}
+{{- if (.Values.sessionSecret).existingSecret }}
+coordination.ensembleSecretFile=/secrets/session/{{ include "coordination.value" (list . "sessionSecret.key" "secret") }}
+{{- end }}
+{{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
+server.{{ $id }}={{ include "coordination.host" (list $ $id) }}:{{ $.Values.ports.quorum }}:{{ $.Values.ports.election }}
+{{- if $hasPlaintext }};{{ $.Values.ports.client }}{{ end }}
+{{- end }}
+{{- range $key, $value := .Values.config }}
+{{- /* Helm reads every number in a values file as a float, and would print a large one with an exponent. */}}
+{{ $key }}={{ ternary $value (toJson $value) (kindIs "string" $value) }}
+{{- end }}
+{{- end -}}
+
+{{/* The argument is a list of the keys' prefix, the folder under /secrets, and whether peers' certificates are checked. */}}
+{{- define "coordination.stores" }}
+{{- $prefix := first . }}
+{{- $folder := printf "/secrets/%s" (index . 1) }}
+{{ $prefix }}.keyStore.type=PEM
+{{ $prefix }}.keyStore.location={{ $folder }}/tls.crt
+coordination.{{ $prefix }}.keyStore.keyPath={{ $folder }}/tls.key
+{{- if last . }}
+{{ $prefix }}.trustStore.type=PEM
+{{ $prefix }}.trustStore.location={{ $folder }}/ca.crt
+{{- end }}
+{{- end -}}
+
+{{/* Refuses the changes from which the members cannot protect themselves. */}}
+{{- define "coordination.checks" -}}
+{{- range $key, $value := .Values.config }}
+{{- $name := trimPrefix "zookeeper." $key }}
+{{- $isOff := has (toString $value | lower) (list "false" "no") }}
+{{- if or (has $name (list "coordination.membersInDataDir" "coordination.bootstrapWhenAllEmpty" "dynamicConfigFile")) (and (eq $name "db.autocreate") (not $isOff)) }}
+{{- fail (printf "Remove %s from config: it would turn off the protection against two leaders and lost writes. A new ensemble starts without it" $key) }}
+{{- end }}
+{{- end }}
+{{- /* Members of the 0.1 chart have not stored their voters. lookup finds nothing if the chart is only rendered. */}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coordination.name" .) }}
+{{- $running := dig "spec" "replicas" 0 $set | int }}
+{{- if and $running (ne $running (int .Values.replicas)) }}
+{{- /* An update replaces pod 1 last. */}}
+{{- range list $set (lookup "v1" "Pod" .Release.Namespace (printf "%s-1" $set.metadata.name)) }}
+{{- if hasPrefix "coordination-0.1." (dig "metadata" "labels" "helm.sh/chart" "" .) }}
+{{- fail (printf "Upgrade with replicas=%d first, and wait until all pods are replaced. Until then, changing replicas can lose writes" $running) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}

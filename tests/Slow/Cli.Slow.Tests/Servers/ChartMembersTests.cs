@@ -1,0 +1,246 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Servers;
+
+/// <summary>The chart's members keep one history, whatever happens to <c>replicas</c> and to their volumes.</summary>
+public sealed class ChartMembersTests : IAsyncDisposable
+{
+    private readonly ChartPods _pods = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(3, 7)]
+    public async Task Added_pods_serve_the_existing_tree_without_a_vote(int before, int after)
+    {
+        await InstallAsync(before);
+
+        await _pods.RenderAsync($"replicas={after}");
+        await _pods.StartAndWaitAsync([.. Enumerable.Range(before + 1, after - before)]);
+        await AssertServesAsync(after, voters: before);
+
+        await _pods.RollAsync(after, 1);
+        await _pods.LogsAsync(1, "without a vote until you run 'coordination members add'");
+        await AssertServesAsync(1, voters: before);
+    }
+
+    [Fact]
+    public async Task A_pod_that_is_left_without_a_quorum_says_why_and_a_rollback_loses_nothing()
+    {
+        await InstallAsync(3);
+        await _pods.KillAsync(1);
+        await _pods.Tool.SucceedAsync("create", "/later", "written without member 1", _pods.Server(2));
+        await _pods.KillAsync(2, 3);
+
+        await _pods.RenderAsync("replicas=1");
+        _pods.Start(1);
+        await _pods.LogsAsync(1, "still members: servers 2, 3");
+        await _pods.LogsAsync(1, "no response from servers 2, 3");
+        Assert.False(await _pods.IsReadyAsync(1));
+
+        await _pods.RenderAsync("replicas=3");
+        await _pods.StartAndWaitAsync(2, 3);
+        await _pods.ReadyAsync(1);
+        await _pods.Tool.SucceedAsync("get", "/later", _pods.Server(1));
+    }
+
+    [Fact]
+    public async Task The_ensemble_grows_to_five_shrinks_to_three_and_takes_its_old_volumes_back()
+    {
+        await InstallAsync(3);
+        await _pods.RenderAsync("replicas=5");
+        await _pods.StartAndWaitAsync(4, 5);
+        foreach (int id in (int[])[4, 5])
+        {
+            await _pods.Tool.SucceedAsync(
+                "members", "add", $"{id}=127.0.0.1:{_pods.Port(id, "2888")}:{_pods.Port(id, "3888")}",
+                $"--client-port={_pods.Port(id, "2181")}", _pods.Server(id));
+        }
+
+        await _pods.KillAsync(1, 2);
+        await _pods.Tool.SucceedAsync("create", "/five", "written by 3, 4 and 5", _pods.Server(3));
+        await _pods.StartAndWaitAsync(1, 2);
+
+        // Member 5 does not learn of its removal.
+        await _pods.KillAsync(5);
+        await _pods.Tool.SucceedAsync("members", "remove", "5", _pods.Server(1));
+        await _pods.Tool.SucceedAsync("members", "remove", "4", _pods.Server(1));
+        await _pods.KillAsync(4);
+        await _pods.RenderAsync("replicas=3");
+        await _pods.RollAsync(3, 2, 1);
+        await _pods.Tool.SucceedAsync("get", "/five", _pods.Server(1));
+
+        await _pods.RenderAsync("replicas=5");
+        await _pods.StartAndWaitAsync(4, 5);
+        await AssertServesAsync(5, voters: 3);
+    }
+
+    [Fact]
+    public async Task One_lost_volume_is_replaced_and_two_need_an_operator()
+    {
+        await InstallAsync(3);
+        await LoseVolumesAsync(3);
+        await _pods.StartAndWaitAsync(3);
+        await AssertServesAsync(3, voters: 3);
+
+        await LoseVolumesAsync(1, 2);
+        _pods.Start(1, 2);
+        await _pods.LogsAsync(1, "This member does not vote until");
+        await _pods.LogsAsync(2, "This member does not vote until");
+        await _pods.KillAsync(1);
+        await File.WriteAllTextAsync(Path.Combine(_pods.Volume(1), "initialize"), "", Cancellation);
+        await _pods.StartAndWaitAsync(1);
+        await AssertServesAsync(2, voters: 3);
+    }
+
+    [Fact]
+    public async Task Old_members_stay_out_while_a_new_ensemble_serves_at_their_address()
+    {
+        await InstallAsync(3);
+        await _pods.KillAsync(2, 3);
+        await LoseVolumesAsync(1);
+        await _pods.RenderAsync("replicas=1");
+        await _pods.StartAndWaitAsync(1);
+
+        await _pods.RenderAsync("replicas=3");
+        foreach (int id in (int[])[2, 3])
+        {
+            _pods.Start(id);
+            await _pods.LogsAsync(id, "its voter 1 serves another ensemble");
+            Assert.False(await _pods.IsReadyAsync(id));
+        }
+
+        await _pods.KillAsync(2, 3);
+        await LoseVolumesAsync(1);
+        await _pods.StartAndWaitAsync(1, 2, 3);
+        await AssertServesAsync(1, voters: 3);
+    }
+
+    [Fact]
+    public async Task Volumes_follow_their_pods_to_other_addresses()
+    {
+        await InstallAsync(3);
+        await _pods.KillAsync(1, 2, 3);
+
+        _pods.Move();
+        await _pods.StartAndWaitAsync(1, 2, 3);
+
+        Assert.Contains($"{_pods.Port(3, "2888")}", (await _pods.Tool.SucceedAsync("members", "list", _pods.Server(1))).Output, StringComparison.Ordinal);
+        await AssertServesAsync(1, voters: 3);
+    }
+
+    [Fact]
+    public async Task Members_of_the_last_release_store_their_voters_in_a_rolling_upgrade_and_roll_back()
+    {
+        IReadOnlyList<string> released = ServerProgram.ReleasedCommand("0.1.1");
+        await _pods.RenderAsync();
+        string current = _pods.Configuration;
+
+        // That release ignores the keys that it does not know.
+        string old = current.Replace("db.autocreate=false", "db.autocreate=true", StringComparison.Ordinal);
+        (_pods.Image, _pods.Configuration) = (released, old);
+        await _pods.StartAndWaitAsync(1, 2, 3);
+        await _pods.Tool.SucceedAsync("create", "/kept", "value", _pods.Server(1));
+
+        (_pods.Image, _pods.Configuration) = (ServerProgram.Command, current);
+        await _pods.RollAsync(3, 2, 1);
+        await _pods.RenderAsync("replicas=5");
+        await _pods.RollAsync(1);
+        await AssertServesAsync(1, voters: 3);
+
+        (_pods.Image, _pods.Configuration) = (released, old);
+        await _pods.RollAsync(3, 2, 1);
+        await AssertServesAsync(1, voters: 3);
+    }
+
+    [Fact]
+    public async Task Members_use_the_files_of_TLS_and_session_Secrets()
+    {
+        using TestAuthority authority = new();
+        using X509Certificate2 certificate = authority.Issue("CN=member", TestAuthority.AddLocalNames);
+        using ECDsa key = certificate.GetECDsaPrivateKey()!;
+        foreach (string secret in (string[])["client-tls", "member-tls"])
+        {
+            WriteSecret($"{secret}/tls.crt", certificate.ExportCertificatePem());
+            WriteSecret($"{secret}/tls.key", key.ExportPkcs8PrivateKeyPem());
+            WriteSecret($"{secret}/ca.crt", authority.Root.ExportCertificatePem());
+        }
+
+        WriteSecret("session/secret", "sixteen bytes or more");
+        await _pods.RenderAsync(
+            "tls.client.enabled=true", "tls.client.existingSecret=a", "tls.members.enabled=true", "tls.members.existingSecret=b",
+            "sessionSecret.existingSecret=c");
+        await _pods.StartAndWaitAsync(1, 2, 3);
+
+        await _pods.Tool.SucceedAsync(
+            "create", "/secure", "value", _pods.Server(1), "--tls-ca=secrets/client-tls/ca.crt", "--tls-cert=secrets/client-tls/tls.crt",
+            "--tls-key=secrets/client-tls/tls.key");
+        (await _pods.Tool.RunAsync("get", "/secure", _pods.Server(1), "--connect-timeout=1s")).Expect(ExitCodes.CannotConnect);
+        await _pods.LogsAsync(1, "TLS is required");
+        Assert.True(File.Exists(Path.Combine(_pods.Volume(1), "session-passwords")));
+
+        using X509Certificate2 renewed = authority.Issue("CN=member", TestAuthority.AddLocalNames);
+        using ECDsa renewedKey = renewed.GetECDsaPrivateKey()!;
+        WriteSecret("client-tls/tls.crt", renewed.ExportCertificatePem());
+        await _pods.LogsAsync(1, "[502]");
+        WriteSecret("client-tls/tls.key", renewedKey.ExportPkcs8PrivateKeyPem());
+        await _pods.LogsAsync(1, "[501]");
+    }
+
+    [Fact]
+    public async Task The_backup_jobs_arguments_replace_its_file_with_a_backup()
+    {
+        string[] values = ["replicas=1", "superuser.existingSecret=admin", "backup.enabled=true", "backup.existingClaim=files"];
+        await _pods.RenderAsync(values);
+        await _pods.StartAndWaitAsync(1);
+        string manifests = await HelmChart.RenderAsync(_pods.Tool.Directory, values);
+        string[] arguments =
+        [
+            .. manifests.Split("command: [coordination]\n")[1].Split("env:")[0].Split("- ").Skip(1).Select(argument => argument.Trim().Trim('"')
+                .Replace("/backup/", "", StringComparison.Ordinal)
+                .Replace("zk-coordination-1.zk-coordination-headless.default.svc.cluster.local:8080", $"127.0.0.1:{_pods.Port(1, "8080")}", StringComparison.Ordinal)),
+        ];
+        await File.WriteAllTextAsync(_pods.Tool.Directory.Combine("zk-coordination-daily.snapshot.gz"), "yesterday", Cancellation);
+        _pods.Tool.Variables.Remove("COORDINATION_USER");
+
+        Assert.Contains("Saved and verified", (await _pods.Tool.SucceedAsync(arguments)).Output, StringComparison.Ordinal);
+    }
+
+    public ValueTask DisposeAsync() => _pods.DisposeAsync();
+
+    private async Task InstallAsync(int replicas)
+    {
+        await _pods.RenderAsync($"replicas={replicas}");
+        await _pods.StartAndWaitAsync([.. Enumerable.Range(1, replicas)]);
+        await _pods.Tool.SucceedAsync("create", "/kept", "value", _pods.Server(1));
+        for (int pod = 2; pod <= replicas; pod++)
+            await _pods.Tool.SucceedAsync("get", "/kept", _pods.Server(pod));
+    }
+
+    private async Task LoseVolumesAsync(params int[] pods)
+    {
+        await _pods.KillAsync(pods);
+        foreach (int pod in pods)
+            Directory.Delete(_pods.Volume(pod), recursive: true);
+    }
+
+    private async Task AssertServesAsync(int pod, int voters)
+    {
+        Assert.Equal("value", (await _pods.Tool.SucceedAsync("get", "/kept", _pods.Server(pod))).Output);
+        JsonElement members = (await _pods.Tool.SucceedAsync("members", "list", "--json", _pods.Server(pod))).Json.GetProperty("members");
+        Assert.Equal(voters, members.GetArrayLength());
+    }
+
+    private void WriteSecret(string name, string text)
+    {
+        string path = _pods.Tool.Directory.Combine($"secrets/{name}");
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+}

@@ -1,0 +1,123 @@
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Servers;
+
+/// <summary>What the chart renders from its values, and which values it refuses.</summary>
+public sealed class ChartValuesTests : IDisposable
+{
+    // The defaults of release 0.1.1. `helm upgrade --reuse-values` uses them instead of values.yaml.
+    private const string ReleasedValues = """
+        replicas: 3
+        image: { repository: coordination, tag: "", pullPolicy: IfNotPresent }
+        imagePullSecrets: []
+        bootstrap: null
+        ports: { client: 2181, quorum: 2888, election: 3888, admin: 8080, metrics: 7000 }
+        clusterDomain: cluster.local
+        retainHistoryInMinutes: 1440
+        superuser: { existingSecret: "", key: superDigest }
+        config: {}
+        extraEnv: []
+        extraVolumes: []
+        extraVolumeMounts: []
+        persistence: { size: 10Gi, storageClass: "" }
+        resources: { requests: { cpu: 250m, memory: 1Gi }, limits: { memory: 1Gi } }
+        antiAffinity: required
+        networkPolicy: { enabled: true }
+        startupTimeoutSeconds: 600
+        podAnnotations: {}
+        nodeSelector: {}
+        tolerations: []
+        priorityClassName: ""
+        """;
+
+    private const string Everything = "tls.client.enabled=true,tls.client.existingSecret=a,tls.members.enabled=true,"
+        + "tls.members.existingSecret=b,sessionSecret.existingSecret=c,superuser.existingSecret=d,backup.enabled=true,"
+        + "backup.existingClaim=e,serviceMonitor.enabled=true,podLabels.team=7";
+
+    private readonly TempDirectory _home = new();
+
+    [Fact]
+    public async Task An_installation_and_an_upgrade_render_the_same_manifests()
+    {
+        string installed = await HelmChart.RenderAsync(_home);
+
+        Assert.Equal(installed, await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, "--is-upgrade"));
+        Assert.Equal(installed, await HelmChart.RenderAsync(_home, "bootstrap=true"));
+        Assert.Contains("db.autocreate=false", installed, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("replicas=3")]
+    [InlineData(Everything)]
+    public async Task The_defaults_of_the_last_release_render_the_same_manifests(string values)
+    {
+        string copy = CopyChartTo("coordination");
+        await File.WriteAllTextAsync(Path.Combine(copy, "values.yaml"), ReleasedValues, TestContext.Current.CancellationToken);
+
+        Assert.Equal(await HelmChart.RenderAsync(_home, values), await HelmChart.RunAsync(_home, "template", "zk", copy, "--set", values));
+    }
+
+    [Fact]
+    public async Task The_chart_is_a_dependency_with_global_values_and_a_condition()
+    {
+        CopyChartTo("shop/charts/coordination");
+        await File.WriteAllTextAsync(
+            _home.Combine("shop/Chart.yaml"),
+            "{ apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{ name: coordination, version: '*', condition: coordination.enabled }] }",
+            TestContext.Current.CancellationToken);
+
+        string manifests = await HelmChart.RunAsync(
+            _home, "template", "shop", _home.Combine("shop"), "--is-upgrade", "--set", "global.region=north,coordination.enabled=true");
+
+        Assert.Contains("coordination.bootstrapWhenAllEmpty=true", manifests, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("replicas=2", "replicas")]
+    [InlineData("replicaCount=5", "replicaCount")]
+    [InlineData("tls.client.enable=true", "enable")]
+    [InlineData("persistence.storageClassName=fast", "storageClassName")]
+    [InlineData("runAsUser=0", "runAsUser")]
+    [InlineData("tls.client.enabled=true", "needs tls.client.existingSecret")]
+    [InlineData("tls.members.existingSecret=a", "unless tls.members.enabled is true")]
+    [InlineData("backup.enabled=true", "needs superuser.existingSecret")]
+    [InlineData("backup.enabled=true,superuser.existingSecret=a", "needs backup.existingClaim")]
+    [InlineData(@"config.db\.autocreate=true", "Remove db.autocreate from config")]
+    [InlineData(@"config.coordination\.membersInDataDir=false", "Remove coordination.membersInDataDir from config")]
+    [InlineData(@"podLabels.app\.kubernetes\.io/name=other", "podLabels must not set app.kubernetes.io/name")]
+    public async Task A_value_that_would_be_ignored_or_unsafe_is_refused(string values, string message)
+    {
+        InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => HelmChart.RenderAsync(_home, values));
+
+        Assert.Contains(message, refusal.Message.Split("Error:")[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("bootstrap=false", "coordination.bootstrapWhenAllEmpty=false")]
+    [InlineData(Everything, "\"team\": \"7\"")]
+    [InlineData(Everything, "kind: ServiceMonitor")]
+    [InlineData(Everything, "app.kubernetes.io/name: coordination-backup")]
+    [InlineData(Everything, "secretName: \"c\"")]
+    [InlineData(Everything + ",tls.members.mode=accept", "sslQuorum=false\n    portUnification=true")]
+    [InlineData(Everything + ",tls.members.mode=prefer", "sslQuorum=true\n    portUnification=true")]
+    [InlineData(Everything + ",tls.client.allowPlaintext=true", "client.portUnification=true")]
+    [InlineData(Everything + ",backup.schedules.hourly=5 * * * *", "name: zk-coordination-backup-hourly")]
+    [InlineData("runAsUser=1000680000,runAsGroup=0", "runAsUser: 1000680000\n        runAsGroup: 0\n        fsGroup: 0")]
+    [InlineData("runAsUser=auto,runAsGroup=auto", "runAsNonRoot: true\n        fsGroupChangePolicy")]
+    public async Task A_value_reaches_the_manifests(string values, string expected) =>
+        Assert.Contains(expected, await HelmChart.RenderAsync(_home, values), StringComparison.Ordinal);
+
+    public void Dispose() => _home.Dispose();
+
+    private string CopyChartTo(string folder)
+    {
+        foreach (string file in Directory.EnumerateFiles(HelmChart.Folder, "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(_home.Combine(folder), Path.GetRelativePath(HelmChart.Folder, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        return _home.Combine(folder);
+    }
+}

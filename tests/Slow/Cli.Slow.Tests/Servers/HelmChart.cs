@@ -1,0 +1,33 @@
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Servers;
+
+/// <summary>Runs <c>helm</c> without a cluster. The running test is skipped if it is not installed.</summary>
+internal static class HelmChart
+{
+    private static readonly string Root = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
+
+    public static string Folder { get; } = Path.Combine(Root, "deploy/helm/coordination");
+
+    /// <exception cref="InvalidOperationException">Helm has failed.</exception>
+    public static Task<string> RunAsync(TempDirectory home, params string[] arguments)
+    {
+        string? helm = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Append(Path.Combine(Root, "artifacts/tools/bin"))
+            .Select(static directory => Path.Combine(directory, "helm")).FirstOrDefault(File.Exists);
+        Assert.SkipWhen(helm is null && Environment.GetEnvironmentVariable(Peers.RequiredVariable) != "1", "Run eng/install-helm.sh.");
+        Assert.True(helm is not null, "helm is not installed. Run eng/install-helm.sh.");
+        var variables = new Dictionary<string, string?> { ["HOME"] = home.Path, ["KUBECONFIG"] = null };
+        return ProcessRunner.CheckAsync(
+            helm, arguments, new() { Environment = variables, Timeout = Hang.Limit }, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Renders the release <c>zk</c> with values of the form <c>name=value</c>.</summary>
+    public static Task<string> RenderAsync(TempDirectory home, params string[] values) =>
+        RunAsync(home, ["template", "zk", Folder, .. values.Select(static value => $"--set={value}")]);
+
+    /// <summary>The <c>zoo.cfg</c> in the rendered manifests.</summary>
+    public static string ConfigurationIn(string manifests) => string.Concat(
+        manifests.Split("zoo.cfg: |\n")[1].Split('\n').TakeWhile(static line => line.StartsWith("    ", StringComparison.Ordinal))
+            .Select(static line => $"{line.Trim()}\n"));
+}
