@@ -121,6 +121,29 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Old_members_that_already_have_a_leader_stop_when_they_reach_the_new_ensemble()
+    {
+        await InstallAsync(3);
+        await _pods.KillAsync(2, 3);
+        await LoseVolumesAsync(1);
+        await InstallAsync(1);
+        await _pods.KillAsync(1);
+
+        await _pods.RenderAsync("replicas=3");
+        await _pods.StartAndWaitAsync(2, 3);
+        await _pods.StartAndWaitAsync(1);
+
+        foreach (int id in (int[])[2, 3])
+        {
+            await _pods.LogsAsync(id, "its voter 1 serves another ensemble");
+            await Eventually.HoldsAsync(
+                async () => !await _pods.IsReadyAsync(id), Hang.Limit, () => $"pod {id} is still ready", Cancellation);
+        }
+
+        await AssertServesAsync(1, voters: 1);
+    }
+
+    [Fact]
     public async Task Volumes_follow_their_pods_to_other_addresses()
     {
         await InstallAsync(3);
