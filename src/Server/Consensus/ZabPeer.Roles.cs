@@ -142,6 +142,7 @@ internal sealed partial class ZabPeer
             Note(PeerTraceKind.NoQuorum, -1, $"no response from {NameServers(silent)} for {Options.ElectionTimeout} ms");
         }
 
+        Votes.AnswerOtherEnsemble();
         foreach (OutgoingNotification outgoing in Election.Outbox)
             Outbox.Network.Add(new NetworkOrder(NetworkOrderKind.Notify, outgoing.To, Votes.Stamp(outgoing.Notification)));
         Election.Outbox.Clear();

@@ -7,6 +7,10 @@ namespace Coordination.Server.Consensus.Integrity;
 internal sealed class VoteFilter(ZabPeer peer)
 {
     private const int AnswerInterval = 1000;
+    private const int MaxUnanswered = 64;
+
+    // Servers of another ensemble that count this member as a voter. They must learn that this ensemble serves here.
+    private readonly SortedSet<long> _unanswered = [];
 
     // Voters with the data of another ensemble, and when each may be answered again.
     private readonly Dictionary<long, long> _foreign = [];
@@ -35,7 +39,7 @@ internal sealed class VoteFilter(ZabPeer peer)
         bool isLooking = notification.State == PeerState.Looking;
         if (peer.Guard.IsForeign(sid, IdentityView.Parse(notification.Extension)))
         {
-            Refuse(sid, isLooking);
+            Refuse(sid, notification);
             peer.Lists.HearForeign(sid, hasLeader: !isLooking);
             return false;
         }
@@ -48,6 +52,17 @@ internal sealed class VoteFilter(ZabPeer peer)
         return !isLooking || peer.Election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
     }
 
+    /// <summary>Answers the unlisted servers of another ensemble, once this member has a leader.</summary>
+    public void AnswerOtherEnsemble()
+    {
+        if (_unanswered.Count == 0 || peer.Election.State == PeerState.Looking)
+            return;
+
+        foreach (long sid in _unanswered)
+            peer.Election.Announce(sid);
+        _unanswered.Clear();
+    }
+
     /// <summary>Ignores votes for the election winner until its history changes.</summary>
     public void Shun(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
 
@@ -57,14 +72,18 @@ internal sealed class VoteFilter(ZabPeer peer)
     private bool IsUnfit(long candidate, Zxid last) =>
         _foreign.ContainsKey(candidate) || (_lacking.TryGetValue(candidate, out Zxid lacking) && lacking == last);
 
+    private bool ListsThisVoter(in ElectionNotification notification) =>
+        notification.Configuration is { } text && LeaderElection.Read(text)?.Find(peer.Options.Sid) is { IsParticipant: true };
+
     // The answer lets the other side report the mismatch too. The interval stops two members from answering each other forever.
-    private void Refuse(long sid, bool isLooking)
+    private void Refuse(long sid, in ElectionNotification notification)
     {
+        bool isLooking = notification.State == PeerState.Looking;
         if (peer.Membership.LastSeen.Find(sid) is null && !peer.Membership.IsVoter(sid))
         {
-            // The sender counts this member as a voter, and must learn that another ensemble serves here. It does not answer that.
-            if (peer.Options.StoresMembers && isLooking && peer.Election.State != PeerState.Looking)
-                peer.Election.Announce(sid);
+            // A sender that lists this member does not reply to the answer.
+            if (peer.Options.StoresMembers && _unanswered.Count < MaxUnanswered && (isLooking || ListsThisVoter(notification)))
+                _unanswered.Add(sid);
             return;
         }
 
