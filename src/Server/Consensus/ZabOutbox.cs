@@ -202,5 +202,7 @@ internal enum PeerTraceKind
     DigestsDisagree,
     HistoryElsewhere,
     AwaitsRestoredMember,
+    VotersDiffer,
+    OtherEnsembleServes,
     WriteTooLarge,
 }
