@@ -23,7 +23,8 @@ export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
 prepare_slow_suite() {
     local runtime
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
-    eng/install-peers.sh && eng/install-helm.sh && eng/build-release.sh && eng/build-release.sh 0.1.1 &&
+    eng/install-peers.sh && eng/install-helm.sh && eng/install-kubernetes.sh &&
+        eng/build-release.sh && eng/build-release.sh 0.1.1 &&
         dotnet build tests/Slow/Slow.sln &&
         Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
 }

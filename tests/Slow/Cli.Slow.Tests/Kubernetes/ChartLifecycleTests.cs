@@ -1,0 +1,230 @@
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Kubernetes;
+
+/// <summary>The chart on a real control plane. Sessions expire in real time, so these tests run alone.</summary>
+[CollectionDefinition(nameof(OnControlPlane), DisableParallelization = true)]
+public sealed class OnControlPlane : ICollectionFixture<ControlPlane>;
+
+/// <summary>No installation, upgrade, rollback or change of <c>replicas</c> breaks a lock or loses an acknowledged write.</summary>
+[Collection(nameof(OnControlPlane))]
+public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
+{
+    private const string Release011 = "77881be7b56441246fa3d1a08cb6593ff9a5107e";
+
+    private static readonly string Chart = Installation.Chart;
+
+    private readonly TempDirectory _directory = new();
+
+    [Fact]
+    public async Task An_upgrade_and_a_rollback_keep_the_lock_and_every_write()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3);
+
+        await zk.UpgradeAsync("config.maxClientCnxns=100");
+        await zk.ServesAsync(3);
+        await zk.HelmAsync("rollback", "zk", "1");
+        await zk.ServesAsync(3);
+
+        Assert.Equal(9, zk.Kubelet.Pods.Count());
+        Assert.Equal(1, zk.Workload.Holds);
+    }
+
+    [Fact]
+    public async Task A_member_that_loses_its_volume_copies_the_data()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3);
+
+        foreach (int id in (int[])[1, 3])
+        {
+            await zk.LoseVolumeAsync(id);
+            await zk.ServesAsync(3);
+        }
+    }
+
+    [Fact]
+    public async Task After_an_installation_a_member_without_data_does_not_vote()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3);
+
+        await EmptyAndOutdatedMembersDoNotServeAsync(zk);
+    }
+
+    [Fact]
+    public async Task After_a_rollback_a_member_without_data_does_not_vote()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3);
+        await zk.UpgradeAsync("config.maxClientCnxns=100");
+        await zk.ServesAsync(3);
+        await zk.HelmAsync("rollback", "zk", "1");
+        await zk.ServesAsync(3);
+
+        await EmptyAndOutdatedMembersDoNotServeAsync(zk);
+    }
+
+    [Fact]
+    public async Task Release_0_1_1_upgrades_with_its_values_and_rolls_back()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3, await ReleasedChartAsync());
+
+        await zk.HelmAsync("upgrade", "zk", Chart, "--reuse-values");
+        await zk.ServesAsync(3);
+        Assert.DoesNotContain("0.1.1", zk.Member(1).Spec.Each("spec.containers").Single().Text("image"), StringComparison.Ordinal);
+        await EmptyAndOutdatedMembersDoNotServeAsync(zk);
+        await zk.HelmAsync("rollback", "zk", "1");
+        await zk.ServesAsync(3);
+    }
+
+    [Fact]
+    public async Task An_upgrade_from_0_1_1_that_also_changes_replicas_is_refused()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3, await ReleasedChartAsync());
+
+        ProcessResult upgrade = await zk.TryHelmAsync("upgrade", "zk", Chart, "--reuse-values", "--set", "replicas=1");
+
+        Assert.Contains("replicas", upgrade.Error, StringComparison.Ordinal);
+        Assert.NotEqual(0, upgrade.ExitCode);
+        await zk.ServesAsync(3);
+    }
+
+    [Fact]
+    public async Task The_chart_starts_as_a_new_dependency_of_an_existing_release()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        string shop = Directory.CreateDirectory(_directory.Combine("shop")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(shop, "Chart.yaml"), "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
+        await zk.HelmAsync("install", "zk", shop);
+
+        await zk.HelmAsync("package", Chart, "--destination", Path.Combine(shop, "charts"));
+        await zk.HelmAsync(["upgrade", "zk", shop, .. zk.Values(3, "coordination.")]);
+
+        await zk.ServesAsync(3);
+    }
+
+    [Fact]
+    public async Task With_a_tool_that_only_renders_a_member_without_data_does_not_vote()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await ApplyAsync(zk, 3);
+        await zk.ServesAsync(3);
+
+        await EmptyAndOutdatedMembersDoNotServeAsync(zk);
+    }
+
+    [Theory]
+    [InlineData(3, 7)]
+    [InlineData(1, 3)]
+    public async Task With_a_tool_that_only_renders_more_replicas_join_the_same_ensemble(int before, int after)
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await ApplyAsync(zk, before);
+        await zk.ServesAsync(before);
+
+        await ApplyAsync(zk, after);
+
+        await zk.ServesAsync(after);
+    }
+
+    [Theory]
+    [InlineData(3, 7)]
+    [InlineData(1, 3)]
+    public async Task More_replicas_join_the_same_ensemble_and_a_rollback_removes_them(int before, int after)
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(before);
+
+        await zk.UpgradeAsync($"replicas={after}");
+        await zk.ServesAsync(after);
+        await zk.HelmAsync("rollback", "zk", "1");
+        await zk.ServesAsync(before);
+    }
+
+    [Fact]
+    public async Task One_replica_of_three_does_not_serve_and_says_why_until_the_others_return()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3);
+        await zk.SetNodesDownAsync(1);
+        await zk.WritesAsync();
+
+        Pod outdated = zk.Member(1);
+        await zk.UpgradeAsync("replicas=1");
+        await zk.UntilAsync(() => zk.Member(2).HasEnded && zk.Member(3).HasEnded, "members 2 and 3 stop");
+        await zk.SetNodesDownAsync();
+        await zk.UntilAsync(() => zk.Member(1) != outdated, "member 1 is updated");
+        await zk.RefusesToServeAsync(1);
+        Assert.Contains("replicas", zk.Member(1).Log, StringComparison.Ordinal);
+
+        await zk.HelmAsync("rollback", "zk", "1");
+        await zk.ServesAsync(3);
+    }
+
+    [Fact]
+    public async Task The_documented_steps_grow_three_voters_to_five_and_back()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(3, Chart, await zk.CreateSuperuserAsync());
+
+        await zk.UpgradeAsync("replicas=5");
+        await zk.ServesAsync(5);
+        foreach (int id in (int[])[4, 5])
+        {
+            string member = $"{id}={zk.HostOf($"{Installation.Name}-{id}")}:{zk.Ports["quorum"]}:{zk.Ports["election"]}";
+            await MembersAsync(zk, "add", member, "--client-port", $"{zk.Ports["client"]}");
+        }
+
+        await zk.SetNodesDownAsync(1, 2);
+        await zk.WritesAsync();
+        await zk.SetNodesDownAsync();
+        await zk.ServesAsync(5);
+
+        await MembersAsync(zk, "remove", "5");
+        await MembersAsync(zk, "remove", "4");
+        await zk.UpgradeAsync("replicas=3");
+        await zk.ServesAsync(3);
+        await zk.SetNodesDownAsync(1);
+        await zk.WritesAsync();
+    }
+
+    public void Dispose() => _directory.Dispose();
+
+    /// <summary>Members 1 and 2 acknowledge writes without 3. Then 2 goes down and 1 loses its volume, so 1 and 3 lack them.</summary>
+    private static async Task EmptyAndOutdatedMembersDoNotServeAsync(Installation zk)
+    {
+        await zk.SetNodesDownAsync(3);
+        await zk.WritesAsync();
+        await zk.SetNodesDownAsync(2, 3);
+        await zk.LoseVolumeAsync(1);
+        await zk.SetNodesDownAsync(2);
+        await zk.RefusesToServeAsync(1, 3);
+
+        await zk.SetNodesDownAsync();
+        await zk.ServesAsync(3);
+    }
+
+    private static async Task MembersAsync(Installation zk, params string[] arguments)
+    {
+        Pod tool = await zk.RunAsync(
+            ["coordination", "members", .. arguments, "--server", $"{Installation.Name}:{zk.Ports["client"]}", "--user", "super"],
+            "--env=COORDINATION_PASSWORD=password");
+        Assert.True(tool.Phase == "Succeeded", tool.Log);
+    }
+
+    /// <summary>Does what Argo CD does: the chart sees neither the cluster nor an earlier release.</summary>
+    private static async Task ApplyAsync(Installation zk, int replicas) =>
+        await zk.KubectlAsync(["apply", "--filename=-"], await zk.HelmAsync(["template", "zk", Chart, .. zk.Values(replicas)]));
+
+    private async Task<string> ReleasedChartAsync()
+    {
+        ServerProgram.ReleasedCommand("0.1.1");
+        string archive = _directory.Combine("coordination-0.1.1.tgz");
+        await ProcessRunner.CheckAsync("git", ["-C", ControlPlane.Repository, "archive", "--output", archive, $"{Release011}:deploy/helm"]);
+        return archive;
+    }
+}

@@ -1,0 +1,134 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Kubernetes;
+
+/// <summary>
+/// Starts a container as a process in a private mount namespace, with its own root directory, host name and user. The entry point and the
+/// variables come from <c>deploy/Dockerfile</c>, and the programs from this build, or from release 0.1.1 if that is the image's tag.
+/// </summary>
+internal sealed class ContainerRuntime(string directory)
+{
+    // Every step replaces the shell, so signals reach the container's program.
+    private const string Enter = """
+        set -e
+        root=$1 user=$2
+        hostname "$3"
+        shift 3
+        while [ "$1" != -- ]; do
+            if [ -d "$1" ]; then mkdir -p "$root$2"; else mkdir -p "$root${2%/*}"; touch "$root$2"; fi
+            mount --no-mtab --options "$3" "$1" "$root$2"
+            shift 3
+        done
+        shift
+        exec chroot --userspec="$user" "$root" /usr/bin/env -i "$@"
+        """;
+
+    // All pods share this machine's network. This library makes a pod listen on, and connect from, its own address.
+    private const string PodNetwork = """
+        #include <arpa/inet.h>
+        #include <stdlib.h>
+        #include <sys/syscall.h>
+        #include <unistd.h>
+
+        int bind(int socket, const struct sockaddr *address, socklen_t length) {
+            in_addr_t pod = inet_addr(getenv("TEST_POD_ADDRESS"));
+            if (address->sa_family == AF_INET) {
+                struct sockaddr_in own = *(const struct sockaddr_in *)address;
+                if (own.sin_addr.s_addr == INADDR_ANY) own.sin_addr.s_addr = pod;
+                return syscall(SYS_bind, socket, &own, length);
+            }
+            if (address->sa_family == AF_INET6) {
+                struct sockaddr_in6 own = *(const struct sockaddr_in6 *)address;
+                if (IN6_IS_ADDR_UNSPECIFIED(&own.sin6_addr)) own.sin6_addr.s6_addr16[5] = 0xffff, own.sin6_addr.s6_addr32[3] = pod;
+                return syscall(SYS_bind, socket, &own, length);
+            }
+            return syscall(SYS_bind, socket, address, length);
+        }
+
+        int connect(int socket, const struct sockaddr *address, socklen_t length) {
+            struct sockaddr_storage any = { .ss_family = address->sa_family };
+            if (any.ss_family == AF_INET || any.ss_family == AF_INET6) bind(socket, (const struct sockaddr *)&any, length);
+            return syscall(SYS_connect, socket, address, length);
+        }
+        """;
+
+    private static readonly string Dockerfile = File.ReadAllText(Path.Combine(ControlPlane.Repository, "deploy/Dockerfile"));
+    private static readonly string Dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
+
+    private readonly string _etc = Directory.CreateDirectory(Path.Combine(directory, "etc")).FullName;
+
+    /// <summary>The image's variables. The search path has only the image's own programs, so there is no shell.</summary>
+    public static Dictionary<string, string> Variables(string address) =>
+        new(Find(@"(?<key>ZOO_\w+)=(?<value>\S+)").ToDictionary(static match => match.Groups["key"].Value, ValueOf))
+        {
+            ["PATH"] = "/opt/coordination",
+            ["DOTNET_ROOT"] = "/image/dotnet",
+            ["LD_PRELOAD"] = "/etc/pod-network.so",
+            ["TEST_POD_ADDRESS"] = address,
+        };
+
+    /// <summary>The command of an instruction such as <c>ENTRYPOINT</c>.</summary>
+    public static string[] CommandOf(string instruction) =>
+        [.. JsonNode.Parse(ValueOf(Find($@"(?m)^{instruction} [^\[]*(?<value>\[.*\])").Single()))!.AsArray().GetValues<string>()];
+
+    public async Task PrepareAsync()
+    {
+        // Names resolve only through the hosts file, so no lookup leaves the machine.
+        await File.WriteAllTextAsync(Path.Combine(_etc, "nsswitch.conf"), "hosts: files\n");
+        await File.WriteAllTextAsync(Path.Combine(_etc, "host.conf"), "multi on\n");
+        await ProcessRunner.CheckAsync(
+            "gcc", ["-shared", "-fPIC", "-x", "c", "-o", Path.Combine(_etc, "pod-network.so"), "-"], new() { Input = PodNetwork });
+    }
+
+    public void SetHosts(IEnumerable<string> lines) => Replace(
+        Path.Combine(_etc, "hosts"), Encoding.UTF8.GetBytes(string.Join('\n', ["127.0.0.1 localhost", .. lines, ""])));
+
+    /// <summary>Updates a file so that a container reads either the old or the new content.</summary>
+    public static void Replace(string path, byte[] content)
+    {
+        if (File.Exists(path) && File.ReadAllBytes(path).AsSpan().SequenceEqual(content))
+            return;
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllBytes(path + "~", content);
+        File.Move(path + "~", path, overwrite: true);
+    }
+
+    /// <summary>Starts a container. Each volume is a source, a target and whether it is read-only.</summary>
+    public RunningProcess Start(
+        JsonNode pod, JsonNode container, Dictionary<string, string> variables, IEnumerable<(string, string, bool)> volumes)
+    {
+        bool isReleased = container.Text("image")!.EndsWith(":0.1.1", StringComparison.Ordinal);
+        string server = Path.GetFullPath((isReleased ? ServerProgram.ReleasedCommand("0.1.1") : ServerProgram.Command)[^1]);
+        string root = Path.Combine(directory, $"root-{Guid.NewGuid():N}");
+        string programs = Directory.CreateDirectory(Path.Combine(root, "opt/coordination")).FullName;
+        File.CreateSymbolicLink(Path.Combine(programs, "Coordination.Server"), "/image/server/Coordination.Server");
+        if (!isReleased)
+            File.CreateSymbolicLink(Path.Combine(programs, "coordination"), "/image/tool/Coordination.Cli");
+
+        (string Source, string Target, bool IsReadOnly)[] mounts =
+        [
+            .. ((string[])["/usr", "/lib", "/lib64", "/dev", "/proc"]).Where(Directory.Exists).Select(static path => (path, path, true)),
+            (Dotnet, "/image/dotnet", true), (Path.GetDirectoryName(server)!, "/image/server", true),
+            (AppContext.BaseDirectory, "/image/tool", true), (_etc, "/etc", false), .. volumes,
+        ];
+        string Identity(string field) => container.Text($"securityContext.{field}") ?? pod.Text($"spec.securityContext.{field}")
+            ?? ValueOf(Find(@"USER (?<value>\d+)").Single());
+        IEnumerable<string> Words(string field) => container.Each(field).Select(word => PodInputs.Expand(word.ToString(), variables));
+        return RunningProcess.Start("unshare",
+        [
+            "--mount", "--propagation=private", "--uts", "sh", "-c", Enter, "sh", root, $"{Identity("runAsUser")}:{Identity("runAsGroup")}",
+            pod.Name(),
+            .. mounts.SelectMany(static mount => (string[])[mount.Source, mount.Target, mount.IsReadOnly ? "rbind,ro" : "rbind"]),
+            "--", .. variables.Select(static pair => $"{pair.Key}={pair.Value}"),
+            .. container["command"] is null ? CommandOf("ENTRYPOINT") : Words("command"), .. Words("args"),
+        ]);
+    }
+
+    private static MatchCollection Find(string pattern) => Regex.Matches(Dockerfile, pattern, RegexOptions.None, Hang.Limit);
+
+    private static string ValueOf(Match match) => match.Groups["value"].Value;
+}

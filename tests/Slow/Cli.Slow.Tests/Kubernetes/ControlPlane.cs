@@ -1,0 +1,135 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.Json.Nodes;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Kubernetes;
+
+/// <summary>A real etcd, API server and controller manager on loopback. <see cref="Kubelet"/> stands in for the rest.</summary>
+public sealed class ControlPlane : IAsyncDisposable
+{
+    private readonly TempDirectory _directory = new("coordination-kubernetes-");
+    private readonly TestAuthority _authority = new();
+    private readonly List<RunningProcess> _processes = [];
+    private readonly string _token = RandomNumberGenerator.GetHexString(32);
+    private readonly HttpClient _http;
+    private Task? _started;
+
+    public ControlPlane()
+    {
+        var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.CertificateChainPolicy = new()
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { _authority.Root },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        _http = new(handler) { BaseAddress = new($"https://127.0.0.1:{LoopbackPort.Free()}"), Timeout = Hang.Limit };
+        _http.DefaultRequestHeaders.Authorization = new("Bearer", _token);
+    }
+
+    public static string Repository { get; } = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
+
+    private string Kubeconfig => _directory.Combine("kubeconfig");
+
+    /// <summary>Starts the programs for the first test. If one is missing, each test is skipped.</summary>
+    public Task StartAsync() => _started ??= StartProgramsAsync();
+
+    /// <summary>Runs <c>helm</c> or <c>kubectl</c>. It inherits no variables, so it cannot find the user's own cluster.</summary>
+    public Task<ProcessResult> RunAsync(string tool, IEnumerable<string> arguments, string? input = null) => ProcessRunner.RunAsync(
+        "/usr/bin/env", [.. Command(tool), "--kubeconfig", Kubeconfig, .. arguments], new() { Input = input },
+        TestContext.Current.CancellationToken);
+
+    /// <summary>Sends a request to the API server. Returns null if the object is gone, or was replaced by one with the same name.</summary>
+    public async Task<JsonNode?> SendAsync(HttpMethod method, string path, JsonNode? body = null)
+    {
+        using var request = new HttpRequestMessage(method, path);
+        var type = new MediaTypeHeaderValue(method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json");
+        request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, type);
+        using HttpResponseMessage response = await _http.SendAsync(request, CancellationToken.None);
+        string text = await response.Content.ReadAsStringAsync(CancellationToken.None);
+        if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
+            return null;
+        return response.IsSuccessStatusCode ? JsonNode.Parse(text) : throw new InvalidOperationException($"{method} {path}: {text}");
+    }
+
+    public async Task<JsonNode[]> ListAsync(string path) => [.. (await SendAsync(HttpMethod.Get, path)).Each("items")];
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (RunningProcess process in Enumerable.Reverse(_processes))
+            await process.DisposeAsync();
+        _http.Dispose();
+        _authority.Dispose();
+        _directory.Dispose();
+    }
+
+    private static string Find(string program)
+    {
+        string? path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Append(Path.Combine(Repository, "artifacts/tools/bin"))
+            .Select(directory => Path.Combine(directory, program)).FirstOrDefault(File.Exists);
+        string missing = $"{program} is not installed. Run install-peers.sh, install-helm.sh and install-kubernetes.sh in eng.";
+        Assert.SkipWhen(path is null && Environment.GetEnvironmentVariable(Peers.RequiredVariable) != "1", missing);
+        Assert.True(path is not null, missing);
+        return path;
+    }
+
+    private string[] Command(string program) => ["-i", $"HOME={_directory.Path}", Find(program)];
+
+    private void Start(string program, params string[] arguments) =>
+        _processes.Add(RunningProcess.Start("/usr/bin/env", [.. Command(program), .. arguments]));
+
+    private async Task StartProgramsAsync()
+    {
+        Peers.Require(Peer.Namespaces);
+        foreach (string program in (string[])["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm", "gcc"])
+            Find(program);
+
+        (string keys, string tokens) = (_directory.Combine("keys.pem"), _directory.Combine("tokens.csv"));
+        using (X509Certificate2 certificate = _authority.Issue("CN=kube-apiserver"))
+            TestAuthority.WritePem(keys, certificate);
+        await File.WriteAllTextAsync(tokens, $"{_token},test,1,system:masters\n");
+        await File.WriteAllTextAsync(_directory.Combine("ca.pem"), _authority.Root.ExportCertificatePem());
+        await File.WriteAllTextAsync(Kubeconfig, $$$"""
+            apiVersion: v1
+            kind: Config
+            clusters: [{name: test, cluster: {server: "https://{{{_http.BaseAddress!.Authority}}}", certificate-authority: ca.pem}}]
+            users: [{name: test, user: {token: "{{{_token}}}"}}]
+            contexts: [{name: test, context: {cluster: test, user: test}}]
+            current-context: test
+            """);
+
+        (string etcd, string peer) = ($"http://127.0.0.1:{LoopbackPort.Free()}", $"http://127.0.0.1:{LoopbackPort.Free()}");
+        Start(
+            "etcd", $"--data-dir={_directory.Combine("etcd")}", $"--listen-client-urls={etcd}", $"--advertise-client-urls={etcd}",
+            $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}");
+        Start(
+            "kube-apiserver", $"--etcd-servers={etcd}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+            $"--secure-port={_http.BaseAddress.Port}", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=192.0.2.0/24",
+            $"--tls-cert-file={keys}", $"--tls-private-key-file={keys}", $"--token-auth-file={tokens}", "--authorization-mode=RBAC",
+            $"--service-account-key-file={keys}", $"--service-account-signing-key-file={keys}", "--service-account-issuer=test",
+            "--disable-admission-plugins=ServiceAccount", "--enable-priority-and-fairness=false");
+        await Eventually.HoldsAsync(IsReadyAsync, Hang.Limit, () => string.Join('\n', _processes.Select(static process => process.Error)));
+        Start(
+            "kube-controller-manager", $"--kubeconfig={Kubeconfig}", "--secure-port=0", "--leader-elect=false",
+            "--controllers=statefulset,job,garbagecollector,pvc-protection");
+    }
+
+    private async Task<bool> IsReadyAsync()
+    {
+        Assert.All(_processes, static process => Assert.False(process.HasExited, process.Error));
+        try
+        {
+            using HttpResponseMessage response = await _http.GetAsync("/readyz", CancellationToken.None);
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+}

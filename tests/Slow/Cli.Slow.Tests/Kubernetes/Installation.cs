@@ -1,0 +1,166 @@
+using System.Text.Json.Nodes;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Kubernetes;
+
+/// <summary>A namespace with the release <c>zk</c> and a <see cref="Workload"/>. Every wait fails if the workload does.</summary>
+internal sealed class Installation : IAsyncDisposable
+{
+    public const string Name = "zk-coordination";
+
+    private readonly ControlPlane _plane;
+    private readonly ServiceProxy _service;
+
+    private Installation(ControlPlane plane, string space)
+    {
+        (_plane, Namespace, Kubelet) = (plane, space, new(plane, space));
+        _service = new(Kubelet);
+        Workload = new(_service.Address);
+    }
+
+    public static string Chart { get; } = Path.Combine(ControlPlane.Repository, "deploy/helm/coordination");
+
+    public string Namespace { get; }
+
+    public Dictionary<string, int> Ports { get; } =
+        ((string[])["client", "quorum", "election", "admin", "metrics"]).ToDictionary(static name => name, static _ => LoopbackPort.Free());
+
+    public Kubelet Kubelet { get; }
+
+    public Workload Workload { get; }
+
+    public static async Task<Installation> CreateAsync(ControlPlane plane)
+    {
+        await plane.StartAsync();
+        var space = new JsonObject { ["metadata"] = new JsonObject { ["generateName"] = "test-" } };
+        return new(plane, (await plane.SendAsync(HttpMethod.Post, "/api/v1/namespaces", space))!.Name());
+    }
+
+    public Pod Member(int id) => Kubelet.Pods.Last(pod => pod.Spec.Name() == $"{Name}-{id}");
+
+    public string HostOf(string pod) => $"{pod}.{Name}-headless.{Namespace}.svc.cluster.local";
+
+    /// <summary>Helm's arguments for free ports and short ticks.</summary>
+    public string[] Values(int replicas, string prefix = "")
+    {
+        string[] values =
+        [
+            $"replicas={replicas}", "config.tickTime=500", "config.initLimit=40", "config.syncLimit=20", "config.preAllocSize=64",
+            .. Ports.Select(static port => $"ports.{port.Key}={port.Value}"),
+        ];
+        return ["--set", string.Join(',', values.Select(value => prefix + value))];
+    }
+
+    public async Task InstallAsync(int replicas, string? chart = null, params string[] values)
+    {
+        await HelmAsync(["install", "zk", chart ?? Chart, .. Values(replicas), .. values.Select(static value => $"--set={value}")]);
+        await ServesAsync(replicas);
+    }
+
+    public Task<string> UpgradeAsync(string values) => HelmAsync("upgrade", "zk", Chart, "--reuse-values", "--set", values);
+
+    /// <summary>Creates the Secret for <c>super:password</c>, and returns the chart value that names it.</summary>
+    public async Task<string> CreateSuperuserAsync()
+    {
+        const string Digest = "super:DyNYQEQvajljsxlhf5uS4PJ9R28=";
+        await KubectlAsync(
+            ["create", "secret", "generic", "super", $"--from-literal=superDigest={Digest}", "--from-literal=password=password"]);
+        return "superuser.existingSecret=super";
+    }
+
+    public Task<ProcessResult> TryHelmAsync(params string[] arguments) => _plane.RunAsync("helm", ["--namespace", Namespace, .. arguments]);
+
+    public async Task<string> HelmAsync(params string[] arguments) => OutputOf(await TryHelmAsync(arguments));
+
+    public async Task KubectlAsync(string[] arguments, string? input = null) =>
+        OutputOf(await _plane.RunAsync("kubectl", ["--namespace", Namespace, .. arguments], input));
+
+    /// <summary>Runs a command of the image in a pod of its own, and returns the pod when it has ended.</summary>
+    public async Task<Pod> RunAsync(string[] command, params string[] options)
+    {
+        string name = $"tool-{Kubelet.Pods.Count()}";
+        await KubectlAsync(["run", name, "--image=coordination", "--restart=Never", .. options, "--command", "--", .. command]);
+        return await EndOfAsync(name);
+    }
+
+    public async Task<Pod> EndOfAsync(string prefix)
+    {
+        bool IsIt(Pod pod) => pod.Spec.Name().StartsWith(prefix, StringComparison.Ordinal) && pod.HasEnded;
+        await UntilAsync(() => Kubelet.Pods.Any(IsIt), $"{prefix} ends");
+        return Kubelet.Pods.First(IsIt);
+    }
+
+    /// <summary>Waits until the rollout is complete and writes succeed, and checks that every member has all of them.</summary>
+    public async Task ServesAsync(int replicas)
+    {
+        await UntilAsync(
+            async () => await _plane.SendAsync(HttpMethod.Get, $"/apis/apps/v1/namespaces/{Namespace}/statefulsets/{Name}") is { } set
+                && set.Number("status.observedGeneration") == set.Number("metadata.generation")
+                && ((string[])["replicas", "updatedReplicas", "readyReplicas"]).All(field => set.Number($"status.{field}") == replicas)
+                && Kubelet.Ready.Length == replicas,
+            $"{replicas} members are updated and ready");
+        await WritesAsync();
+        foreach (Pod pod in Enumerable.Range(1, replicas).Select(Member))
+            await Workload.CheckServerAsync($"{pod.Address}:{pod.Port("client")}");
+    }
+
+    public Task WritesAsync()
+    {
+        int goal = Workload.Writes + 5;
+        return UntilAsync(() => Workload.Writes >= goal && Workload.Holds > 0, "writes succeed");
+    }
+
+    /// <summary>Checks that members run, but that no pod becomes ready in many times the duration of an election.</summary>
+    public async Task RefusesToServeAsync(params int[] members)
+    {
+        await UntilAsync(() => members.All(id => Member(id).IsLive) && Kubelet.Ready.Length == 0, "the members run but are not ready");
+        int end = Kubelet.Rounds + 25;
+        await UntilAsync(() => Kubelet.Rounds > end, "the kubelet probes the members");
+        Assert.Empty(Kubelet.Ready.Select(static pod => pod.Spec.Name()));
+    }
+
+    /// <summary>Takes the nodes of these members down, and brings all others back.</summary>
+    public Task SetNodesDownAsync(params int[] members)
+    {
+        Kubelet.Down = [.. members.Select(static id => $"{Name}-{id}")];
+        return UntilAsync(() => members.All(id => !Member(id).IsLive), "the members stop");
+    }
+
+    /// <summary>Deletes a member's claim and pod, and waits until a new pod runs on an empty volume.</summary>
+    public async Task LoseVolumeAsync(int id)
+    {
+        Pod old = Member(id);
+        await KubectlAsync(["delete", "--wait=false", $"pvc/data-{Name}-{id}", $"pod/{Name}-{id}"]);
+        await UntilAsync(() => Member(id) != old && Member(id).IsLive, "the pod is replaced");
+    }
+
+    public Task UntilAsync(Func<bool> condition, string goal) => UntilAsync(() => Task.FromResult(condition()), goal);
+
+    public async ValueTask DisposeAsync()
+    {
+        await Workload.DisposeAsync();
+        await _service.DisposeAsync();
+        await Kubelet.DisposeAsync();
+        foreach (Pod pod in Kubelet.Pods)
+            TestContext.Current.TestOutputHelper?.WriteLine($"--- {pod.Spec.Name()} at {pod.Address}\n{Shorten(pod.Log)}");
+        await (Workload.Failure ?? Task.CompletedTask);
+    }
+
+    // The workload's sessions would bury everything else.
+    private static string Shorten(string log) => string.Join(
+        '\n', log.Split('\n').Where(static line => !line.Contains("Session 0x", StringComparison.OrdinalIgnoreCase)).TakeLast(60));
+
+    private static string OutputOf(ProcessResult result)
+    {
+        Assert.True(result.ExitCode == 0, result.Everything);
+        return result.Output;
+    }
+
+    private Task UntilAsync(Func<Task<bool>> condition, string goal) => Eventually.HoldsAsync(
+        async () =>
+        {
+            await (Kubelet.Running.IsCompleted ? Kubelet.Running : Workload.Failure ?? Task.CompletedTask);
+            return await condition();
+        },
+        Hang.Limit, () => goal, TestContext.Current.CancellationToken);
+}

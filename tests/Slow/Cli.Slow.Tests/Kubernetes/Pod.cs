@@ -1,0 +1,194 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Kubernetes;
+
+/// <summary>Runs a pod's one container. It restarts the container, probes it and keeps its volumes current.</summary>
+internal sealed class Pod : IAsyncDisposable
+{
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+
+    private readonly ContainerRuntime _runtime;
+    private readonly string _volumes;
+    private readonly JsonNode _container;
+    private readonly Dictionary<string, string> _sources = [];
+    private volatile RunningProcess? _process;
+    private volatile string _log = "";
+    private volatile bool _isReady;
+    private long _exitedAt;
+    private long _liveAt;
+    private long? _terminatedAt;
+    private volatile bool _hasStarted;
+
+    public Pod(JsonNode spec, string address, ContainerRuntime runtime, string volumes)
+    {
+        (Spec, Address, _runtime, _volumes) = (spec, address, runtime, volumes);
+        spec["status"]!["podIP"] = address;
+        _container = spec.Each("spec.containers").Single();
+        if ((spec.At("spec.initContainers") ?? _container["envFrom"] ?? _container["lifecycle"]) is { } unsupported)
+            throw new NotSupportedException($"The test kubelet does not support {unsupported.GetPath()}.");
+    }
+
+    public JsonNode Spec { get; }
+
+    public string Address { get; }
+
+    public string Phase { get; private set; } = "Pending";
+
+    public bool HasEnded => Phase is "Succeeded" or "Failed";
+
+    public bool IsReady => _isReady;
+
+    /// <summary>Whether the container runs and has passed its startup probe.</summary>
+    public bool IsLive => _process is not null && _hasStarted;
+
+    /// <summary>The container's output, including that of its earlier runs.</summary>
+    public string Log => _log + (_process is { } process ? process.Output + process.Error : "");
+
+    /// <summary>Returns the number of a port that is given by its name or its number.</summary>
+    public int Port(string port) => int.TryParse(port, out int number)
+        ? number
+        : (int)_container.Each("ports").Single(entry => entry.Text("name") == port).Number("containerPort");
+
+    /// <summary>Takes the next step. While the pod's node is down, its container does not run.</summary>
+    public async Task SyncAsync(PodInputs inputs, bool isDeleted, bool isNodeDown)
+    {
+        if (isNodeDown)
+        {
+            await DisposeAsync();
+            return;
+        }
+
+        if (_process is { HasExited: true } exited)
+            await OnExitAsync(exited);
+        if (HasEnded)
+            return;
+
+        if (isDeleted)
+        {
+            Terminate();
+            return;
+        }
+
+        try
+        {
+            UpdateVolumes(inputs);
+            if (_process is null && Stopwatch.GetElapsedTime(_exitedAt) > RestartDelay)
+                Start(inputs);
+        }
+        catch (KeyNotFoundException missing)
+        {
+            if (!_log.EndsWith($"{missing.Message}\n", StringComparison.Ordinal))
+                _log += $"{missing.Message}\n";
+        }
+
+        if (_process is { } process)
+            await ProbeAsync(process);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _isReady = false;
+        if (_process is not { } process)
+            return;
+        await process.DisposeAsync();
+        (_log, _process) = (Log, null);
+    }
+
+    private async Task OnExitAsync(RunningProcess process)
+    {
+        int code = process.ExitCode;
+        await DisposeAsync();
+        _log += $"The container exited with {code}.\n";
+        string? policy = Spec.Text("spec.restartPolicy");
+        if (policy == "Never" || (policy == "OnFailure" && code == 0))
+            Phase = code == 0 ? "Succeeded" : "Failed";
+        else
+            _exitedAt = Stopwatch.GetTimestamp();
+    }
+
+    private void Terminate()
+    {
+        _isReady = false;
+        if (_process is not { } process)
+        {
+            Phase = "Failed";
+        }
+        else if (_terminatedAt is not { } since)
+        {
+            _terminatedAt = Stopwatch.GetTimestamp();
+            process.Signal(PosixSignalNumber.Terminate);
+        }
+        else if (Stopwatch.GetElapsedTime(since).TotalSeconds > Spec.Number("spec.terminationGracePeriodSeconds"))
+        {
+            process.Kill();
+        }
+    }
+
+    private void UpdateVolumes(PodInputs inputs)
+    {
+        foreach (JsonNode volume in Spec.Each("spec.volumes"))
+        {
+            string name = volume.Text("name")!;
+            bool isClaim = volume["persistentVolumeClaim"] is not null;
+            if (!_sources.TryGetValue(name, out string? source))
+            {
+                // A claim's directory is named after its uid, so a new claim with the same name is empty.
+                source = Path.Combine(_volumes, isClaim ? inputs.ClaimOf(volume)!.Uid() : $"{Spec.Uid()}-{name}");
+                Directory.CreateDirectory(source);
+                if (OperatingSystem.IsLinux())
+                    File.SetUnixFileMode(source, (UnixFileMode)0b111_111_111);
+                _sources[name] = source;
+            }
+
+            foreach ((string path, byte[] content) in isClaim ? [] : inputs.FilesOf(volume))
+                ContainerRuntime.Replace(Path.Combine(source, path), content);
+        }
+    }
+
+    private void Start(PodInputs inputs)
+    {
+        Dictionary<string, string> variables = ContainerRuntime.Variables(Address);
+        variables["HOSTNAME"] = Spec.Name();
+        inputs.AddVariables(Spec, _container, variables);
+        (_hasStarted, _liveAt) = (false, Stopwatch.GetTimestamp());
+        _process = _runtime.Start(Spec, _container, variables, _container.Each("volumeMounts").Select(mount =>
+            (Path.Combine(_sources[mount.Text("name")!], mount.Text("subPath") ?? ""),
+                mount.Text("mountPath")!, mount.IsTrue("readOnly"))));
+        Phase = "Running";
+    }
+
+    // Probes run more often than their periods say, to save time. A container is still killed only after the full time.
+    private async Task ProbeAsync(RunningProcess process)
+    {
+        JsonNode? probe = _container[_hasStarted ? "livenessProbe" : "startupProbe"];
+        if (await PassesAsync(probe))
+            (_hasStarted, _liveAt) = (true, Stopwatch.GetTimestamp());
+        else if (Stopwatch.GetElapsedTime(_liveAt).TotalSeconds > probe.Number("periodSeconds") * probe.Number("failureThreshold"))
+            process.Kill();
+        _isReady = _hasStarted && await PassesAsync(_container["readinessProbe"]);
+    }
+
+    private async Task<bool> PassesAsync(JsonNode? probe)
+    {
+        if (probe is null)
+            return true;
+        if (probe.Text("httpGet.scheme") != "HTTP")
+            throw new NotSupportedException($"The test kubelet cannot run the probe {probe}.");
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(probe.Number("timeoutSeconds")));
+        try
+        {
+            string url = $"http://{Address}:{Port(probe.Text("httpGet.port")!)}{probe.Text("httpGet.path")}";
+            using HttpResponseMessage response = await Http.GetAsync(url, timeout.Token);
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException or SocketException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using System.Collections.Concurrent;
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Kubernetes;
+
+/// <summary>
+/// Clients behind the Service. They check that a lock never has two holders, that its fencing tokens rise, and that every session sees all
+/// acknowledged writes. One client keeps a lock for as long as it can. The others open a new session for each write, because an old session
+/// would refuse a server that has lost data.
+/// </summary>
+internal sealed class Workload : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, (long Token, CancellationToken Lost, bool IsReleased)> _holders = [];
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task[] _clients;
+    private volatile ConcurrentQueue<string> _acknowledged = [];
+    private int _holds;
+
+    public Workload(string service) =>
+        _clients = [RepeatAsync(service, HoldAsync), RepeatAsync(service, WriteAsync), RepeatAsync(service, WriteAsync)];
+
+    public int Writes => _acknowledged.Count;
+
+    /// <summary>How often the long-lived client has acquired its lock. It is 1 if the client never lost it.</summary>
+    public int Holds => Volatile.Read(ref _holds);
+
+    /// <summary>The client that has found a violation, if any.</summary>
+    public Task? Failure => _clients.FirstOrDefault(static client => client.IsFaulted);
+
+    /// <summary>Checks that one server has every acknowledged write.</summary>
+    public async Task CheckServerAsync(string address)
+    {
+        await using CoordinationClient client =
+            CoordinationClient.Create(address, static options => options.ConnectTimeout = Hang.Limit);
+        await CheckWritesAsync(client);
+    }
+
+    /// <summary>Expects only the first writes from now on, because a restore has undone the others. The clients must be disconnected.</summary>
+    public void KeepOnly(int writes) => _acknowledged = new(_acknowledged.Take(writes));
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Task.WhenAll(_clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private async Task RepeatAsync(string service, Func<CoordinationClient, Task> work)
+    {
+        while (true)
+        {
+            await Task.Delay(100, _stop.Token);
+            await using CoordinationClient client =
+                CoordinationClient.Create(service, static options => options.SessionTimeout = TimeSpan.FromSeconds(10));
+            try
+            {
+                await work(client);
+            }
+            catch (CoordinationException)
+            {
+                // An outage is allowed. A scenario that needs progress waits for it.
+            }
+        }
+    }
+
+    private async Task HoldAsync(CoordinationClient client)
+    {
+        await using IDistributedLockHandle handle = await client.CreateLock("/long").AcquireAsync(_stop.Token);
+        Interlocked.Increment(ref _holds);
+        using CancellationTokenSource ended = handle.CreateLinkedTokenSource(_stop.Token);
+        await AsHolderAsync("/long", handle, async () =>
+            await Task.Delay(Timeout.Infinite, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+    }
+
+    private async Task WriteAsync(CoordinationClient client)
+    {
+        await using (IDistributedLockHandle? taken = await client.CreateLock("/long").TryAcquireAsync(_stop.Token))
+        {
+            if (taken is not null)
+                await AsHolderAsync("/long", taken, static () => Task.CompletedTask);
+        }
+
+        await using IDistributedLockHandle handle = await client.CreateLock("/short").AcquireAsync(_stop.Token);
+        await AsHolderAsync("/short", handle, async () =>
+        {
+            await CheckWritesAsync(client);
+            string name = $"write-{handle.FencingToken:x}";
+            await client.CreateAsync($"/{name}", "", cancellationToken: _stop.Token);
+            _acknowledged.Enqueue(name);
+        });
+    }
+
+    private async Task CheckWritesAsync(CoordinationClient client)
+    {
+        string[] expected = [.. _acknowledged];
+        await client.SyncAsync("/", _stop.Token);
+        string[] lost = [.. expected.Except((await client.GetChildrenAsync("/", _stop.Token)).Names)];
+        Assert.True(lost.Length == 0, $"A server lacks {lost.Length} of {expected.Length} acknowledged writes.");
+    }
+
+    private async Task AsHolderAsync(string path, IDistributedLockHandle handle, Func<Task> work)
+    {
+        lock (_gate)
+        {
+            // A client that was slow to get here may have lost the lock already.
+            if (handle.HandleLostToken.IsCancellationRequested)
+                return;
+            if (_holders.TryGetValue(path, out (long Token, CancellationToken Lost, bool IsReleased) last))
+            {
+                Assert.True(last.IsReleased || last.Lost.IsCancellationRequested, $"{path} has two holders.");
+                Assert.True(handle.FencingToken > last.Token, $"The token of {path} fell from {last.Token} to {handle.FencingToken}.");
+            }
+
+            _holders[path] = (handle.FencingToken, handle.HandleLostToken, false);
+        }
+
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (_holders[path].Token == handle.FencingToken)
+                    _holders[path] = _holders[path] with { IsReleased = true };
+            }
+        }
+    }
+}
