@@ -7,17 +7,19 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY .editorconfig Directory.Build.props Directory.Packages.props global.json ./
-COPY src/Directory.Build.props src/
-COPY src/Protocol src/Protocol
-COPY src/Server src/Server
-RUN dotnet publish src/Server --configuration Release --use-current-runtime -p:PublishAot=true --output /publish \
+COPY src src
+RUN runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/') \
+    && dotnet publish src/Server --runtime "$runtime" --output /publish/server \
+    && dotnet publish src/Cli --runtime "$runtime" --output /publish/tool \
     && mkdir -p /empty/data
 
 # This image has the native libraries that the server needs, such as OpenSSL, but no shell and no .NET runtime.
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
-COPY --from=build /publish/Coordination.Server /opt/coordination/
+COPY --from=build /publish/server/Coordination.Server /opt/coordination/
+COPY --from=build /publish/tool/Coordination.Cli /opt/coordination/coordination
 COPY --from=build --chown=1654:1654 /empty/data /data
 COPY LICENSE /opt/coordination/
+ENV PATH=/opt/coordination:$PATH
 
 # With these variables the server listens on all interfaces. A file mounted at /conf/zoo.cfg replaces them.
 ENV ZOO_DATA_DIR=/data \
@@ -28,4 +30,8 @@ ENV ZOO_DATA_DIR=/data \
 USER 1654:1654
 VOLUME /data
 EXPOSE 2181 2888 3888
+
+# Healthy means standalone or in a quorum. For another port or for TLS, set COORDINATION_SERVER and the tool's other variables.
+HEALTHCHECK --interval=10s --timeout=10s --start-period=10m \
+    CMD ["coordination", "status", "--connect-timeout", "5s"]
 ENTRYPOINT ["/opt/coordination/Coordination.Server"]

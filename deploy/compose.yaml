@@ -1,6 +1,6 @@
 # Three members on one machine, for development and for trying failures:
-#   docker compose -f deploy/compose.yaml up --build
-#   coordination status --server 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183
+#   docker compose -f deploy/compose.yaml up --build --wait
+#   docker compose -f deploy/compose.yaml exec zk1 coordination status --server zk1,zk2,zk3
 # There is no TLS or authentication, so the client ports are published on loopback only.
 name: coordination
 
