@@ -51,13 +51,19 @@ internal sealed class Kubelet : IAsyncDisposable
     {
         await _runtime.PrepareAsync();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        (PodInputs? inputs, JsonNode[] services) = (null, []);
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
-            // The pods are read first, so a pod never starts with objects that are older than itself.
+            // A new pod must not start with objects that are older than itself. Running pods get changes later, as in a cluster.
             JsonNode[] specs = await _plane.ListAsync($"{Api}/pods");
-            var inputs = new PodInputs(
-                await _plane.ListAsync($"{Api}/configmaps"), await _plane.ListAsync($"{Api}/secrets?labelSelector=owner!%3Dhelm"),
-                await _plane.ListAsync($"{Api}/persistentvolumeclaims"));
+            if (inputs is null || Rounds % 10 == 0 || specs.Any(static spec => spec.At("spec.nodeName") is null))
+            {
+                services = await _plane.ListAsync($"{Api}/services");
+                inputs = new(
+                    await _plane.ListAsync($"{Api}/configmaps"), await _plane.ListAsync($"{Api}/secrets?labelSelector=owner!%3Dhelm"),
+                    await _plane.ListAsync($"{Api}/persistentvolumeclaims"));
+            }
+
             foreach (JsonNode spec in specs.Where(static spec => spec.At("spec.nodeName") is null))
                 await ScheduleAsync(spec, inputs);
 
@@ -66,7 +72,6 @@ internal sealed class Kubelet : IAsyncDisposable
                 .ToLookup(static entry => entry.Spec is not null);
             foreach ((Pod removed, _) in pods[false])
                 await removed.DisposeAsync();
-            JsonNode[] services = await _plane.ListAsync($"{Api}/services");
             _runtime.SetHosts(pods[true].SelectMany(entry => HostsOf(entry.Pod, services)));
             await Task.WhenAll(pods[true].Select(entry => SyncAsync(entry.Pod, entry.Spec!, inputs)));
             Rounds++;
