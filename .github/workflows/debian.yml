@@ -35,7 +35,10 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - if: inputs.full
-        uses: azure/setup-helm@v4
+        # The full suite installs helm and the Kubernetes control plane with it.
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - if: inputs.full
         run: eng/test-full.sh
       - if: ${{ !inputs.full }}
