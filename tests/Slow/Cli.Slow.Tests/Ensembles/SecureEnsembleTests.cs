@@ -27,10 +27,13 @@ public sealed class SecureEnsembleTests
         string[] admin = made.GetProperty("admin").GetString()!.Split(',');
 
         await UseAsApplicationAsync(tool, made);
+        await tool.SucceedAsync("quota", "set", "/greeting", "--count", "1");
+        (await tool.RunAsync("create", "/greeting/child")).Expect(ExitCodes.Rejected, "quota");
         await TransferAsync(tool, leader, admin);
         string report = (await tool.RunAsync("doctor")).Output;
         Assert.Contains("Clients must authenticate", report, StringComparison.Ordinal);
         Assert.DoesNotContain("not checked", report, StringComparison.Ordinal);
+        Assert.DoesNotContain("Unsafe setting", report, StringComparison.Ordinal);
         await ChangeMembersAsync(tool);
 
         await members[0].InterruptAsync();
@@ -60,7 +63,8 @@ public sealed class SecureEnsembleTests
             await anonymous.CreateAsync("/x", cancellationToken: Cancellation));
         Assert.False((await anonymous.GetEnsembleStatusAsync(new() { Timeout = Hang.Limit }, Cancellation)).HasQuorum);
 
-        (await tool.RunAsync("members", "remove", "3", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.AccessDenied, "superuser");
+        (await tool.RunAsync("members", "remove", "3", "--force", "--tls-cert", "ensemble/app/app.pem"))
+            .Expect(ExitCodes.AccessDenied, "superuser");
         (await tool.RunAsync("transfer", "--tls-cert", "ensemble/app/app.pem")).Expect(ExitCodes.CannotConnect);
     }
 
@@ -89,7 +93,8 @@ public sealed class SecureEnsembleTests
         (await tool.RunAsync("members", "add", $"4={addresses}")).Expect(ExitCodes.Conflict, "Member 3 already uses");
         (await tool.RunAsync("members", "add", $"3={addresses}", "--observer")).Expect(ExitCodes.Conflict, "--replace");
 
-        Assert.Equal(3, (await tool.RunAsync("members", "remove", "3")).Expect(ExitCodes.Success, "2 voters stops").Lines.Length);
+        (await tool.RunAsync("members", "remove", "3")).Expect(ExitCodes.CheckFailed, "next failure");
+        Assert.Equal(3, (await tool.RunAsync("members", "remove", "3", "--force")).Expect(ExitCodes.Success, "2 voters stops").Lines.Length);
         await tool.WaitForMembersAsync(3);
         Assert.Equal(4, (await tool.SucceedAsync("members", "add", $"server.3={addresses}")).Lines.Length);
         await tool.WaitForMembersAsync(3);

@@ -1,0 +1,146 @@
+using System.Globalization;
+using System.Text.Json;
+using Coordination.Cli.Tests;
+using Coordination.Client;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Ensembles;
+
+/// <summary><c>doctor</c> and <c>status</c> name the causes of faults in server processes.</summary>
+public sealed class DiagnosisTests : IAsyncDisposable
+{
+    private readonly TestTool _tool = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Theory]
+    [InlineData(MemberKind.Own, "mntr")]
+    [InlineData(MemberKind.Own, "srvr")]
+    [InlineData(MemberKind.Apache, "srvr")]
+    public async Task Servers_of_two_ensembles_are_an_error(MemberKind kind, string whitelist)
+    {
+        ProgramEnsembleOptions options = new()
+        {
+            Kinds = [kind, kind],
+            Configuration = new Dictionary<string, string> { ["4lw.commands.whitelist"] = whitelist },
+        };
+        await using ProgramEnsemble one = await ProgramEnsemble.StartAsync(options, Cancellation);
+        await using ProgramEnsemble other = await ProgramEnsemble.StartAsync(options, Cancellation);
+        ProgramMember[] leaders = [await one.ServesAsync(Cancellation), await other.ServesAsync(Cancellation)];
+        IEnumerable<ProgramMember> followers = one.Members.Concat(other.Members).Except(leaders);
+
+        foreach (string servers in new[] { leaders, followers }.Select(static pair => string.Join(',', pair.Select(m => m.ConnectionString))))
+        {
+            (await _tool.RunAsync("status", "--server", servers)).Expect(ExitCodes.CheckFailed, "different ensembles");
+            Assert.Contains("different ensembles", (await FindingsAsync(servers))["ensembles error"].Single(), StringComparison.Ordinal);
+        }
+
+        // A second name for the leader is not a second leader.
+        string twice = $"{one.ConnectionString},localhost:{leaders[0].ClientPort}";
+        await _tool.SucceedAsync("status", "--server", twice);
+        Assert.Empty((await FindingsAsync(twice))["ensembles error"]);
+    }
+
+    [Fact]
+    public async Task A_member_reports_why_it_does_not_serve_and_forgets_causes_that_have_ended()
+    {
+        await using ProgramEnsemble earlier =
+            await ProgramEnsemble.StartAsync(new() { Kinds = [MemberKind.Own, MemberKind.Own] }, Cancellation);
+        await _tool.SucceedAsync("create", "/earlier", "--server", earlier.Members[0].ConnectionString);
+        await earlier.Members[0].StopAsync();
+        await earlier.Members[1].KillAsync();
+        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(
+            new() { Configuration = new Dictionary<string, string> { ["coordination.heartbeatTimeout"] = "0" } });
+        (ProgramMember first, ProgramMember second, ProgramMember stranger) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+
+        first.Start();
+        await LoggedAsync(first, "Cannot reach a quorum");
+        Assert.Contains((await FindingsAsync(first.ConnectionString))["serving error"], Mentions("Cannot reach a quorum"));
+
+        second.Start();
+        await ensemble.ServesAsync(Cancellation);
+        await _tool.SucceedAsync("create", "/current", "--server", first.ConnectionString);
+        string volume = Directory.CreateDirectory(Path.Combine(stranger.DataDirectory, "version-2")).FullName;
+        foreach (string file in Directory.GetFiles(Path.Combine(earlier.Members[0].DataDirectory, "version-2")))
+            File.Copy(file, Path.Combine(volume, Path.GetFileName(file)));
+        stranger.Start();
+        await LoggedAsync(stranger, "have data of different ensembles");
+
+        ILookup<string, string> findings = await FindingsAsync(ensemble.ConnectionString);
+        Assert.Contains(findings["serving error"], Mentions(stranger.ConnectionString, "wrong volume"));
+        Assert.DoesNotContain(findings.SelectMany(static check => check), Mentions(first.ConnectionString, "Cannot reach a quorum"));
+        Assert.Contains("wrong volume", (await _tool.RunAsync("status", "--server", ensemble.ConnectionString)).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("mntr", "There is no data in")]
+    [InlineData("srvr", "4lw.commands.whitelist")]
+    public async Task A_cause_that_is_logged_only_at_the_start_is_shown_if_the_whitelist_allows_it(string whitelist, string expected)
+    {
+        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(new()
+        {
+            Configuration = new Dictionary<string, string> { ["db.autocreate"] = "no", ["4lw.commands.whitelist"] = whitelist },
+        });
+        ProgramMember member = ensemble.Members[0];
+        Directory.CreateDirectory(Path.Combine(member.DataDirectory, "version-2"));
+        member.Start();
+        await LoggedAsync(member, "last transaction");
+
+        ILookup<string, string> findings = await FindingsAsync(member.ConnectionString);
+
+        Assert.Contains(findings["serving error"], Mentions(expected));
+        Assert.Equal(whitelist == "mntr", (await member.AskAsync("diag", Cancellation)).Contains(member.DataDirectory, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Doctor_flags_unsafe_settings_and_hard_quotas_that_are_not_enforced()
+    {
+        await using OwnServer careful = await OwnServer.StartAsync(cancellationToken: Cancellation);
+        await using OwnServer careless = await OwnServer.StartAsync(
+            new() { Configuration = new Dictionary<string, string> { ["forceSync"] = "no", ["skipACL"] = "yes" } }, Cancellation);
+        await using CoordinationClient client = TestClient.Create(careless.ConnectionString);
+        await client.CreateAsync(
+            "/zookeeper/quota/app/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=5", new() { CreateParents = true }, Cancellation);
+
+        ILookup<string, string> findings = await FindingsAsync(careless.ConnectionString);
+
+        Assert.Contains(findings["settings warning"], Mentions("forceSync=no"));
+        Assert.Contains(findings["settings warning"], Mentions("skipACL=yes"));
+        Assert.Contains(findings["quota warning"], Mentions("/app", "enforceQuota"));
+        Assert.Empty((await FindingsAsync(careful.ConnectionString))["settings warning"]);
+    }
+
+    [Fact]
+    public async Task Doctor_names_the_largest_subtrees_when_memory_is_short()
+    {
+        await using OwnServer server = await OwnServer.StartAsync(
+            new() { Configuration = new Dictionary<string, string> { ["coordination.memoryLimitInKb"] = "65536" } }, Cancellation);
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        await client.CreateAsync("/small", "value", cancellationToken: Cancellation);
+        Assert.Empty((await FindingsAsync(server.ConnectionString))["largest-subtrees note"]);
+        string limit = (await server.AskAsync("mntr", Cancellation)).Split("zk_memory_tree_limit_bytes\t")[1].Split('\n')[0];
+        for (int i = 0; i < 0.85 * long.Parse(limit, CultureInfo.InvariantCulture) / 100_000; i++)
+            await client.CreateAsync($"/uploads/a/{i}", new byte[100_000], new() { CreateParents = true }, Cancellation);
+
+        string largest = (await FindingsAsync(server.ConnectionString))["largest-subtrees note"].Single();
+
+        Assert.Matches(@": /uploads \([\d.]+ MiB in \d+ znodes\), .*/small \(5 B in 1 znode\)", largest);
+    }
+
+    private static Predicate<string> Mentions(params string[] parts) =>
+        text => Array.TrueForAll(parts, part => text.Contains(part, StringComparison.Ordinal));
+
+    private static Task LoggedAsync(ProgramMember member, string text) =>
+        Eventually.HoldsAsync(() => member.ToString().Contains(text, StringComparison.Ordinal), Hang.Limit, member.ToString, Cancellation);
+
+    /// <summary>Runs <c>doctor</c>, and returns each message with its advice under its check and severity.</summary>
+    private async Task<ILookup<string, string>> FindingsAsync(string servers)
+    {
+        JsonElement findings = (await _tool.RunAsync("doctor", "--json", "--server", servers)).Json.GetProperty("findings");
+        return findings.EnumerateArray().ToLookup(
+            static finding => $"{finding.GetProperty("check")} {finding.GetProperty("severity")}",
+            static finding => $"{finding.GetProperty("message")} {finding.GetProperty("advice")}");
+    }
+}

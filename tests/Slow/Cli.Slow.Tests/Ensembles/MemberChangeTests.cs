@@ -1,0 +1,67 @@
+using Coordination.Cli.Tests;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Ensembles;
+
+/// <summary><c>members</c> refuses changes that leave too few running voters.</summary>
+public sealed class MemberChangeTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(MemberKind.Own, "mntr")]
+    [InlineData(MemberKind.Apache, "srvr")]
+    public async Task An_unsafe_change_needs_force(MemberKind kind, string whitelist)
+    {
+        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
+            new()
+            {
+                Kinds = [kind, kind, kind],
+                Configuration = new Dictionary<string, string>
+                {
+                    ["reconfigEnabled"] = "true",
+                    ["standaloneEnabled"] = "false",
+                    ["skipACL"] = "yes",
+                    ["4lw.commands.whitelist"] = whitelist,
+                },
+            },
+            Cancellation);
+        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        ProgramMember[] followers = [.. ensemble.Members.Where(member => member != leader)];
+        (ProgramMember moved, ProgramMember other) = (followers[0], followers[1]);
+        string line = ensemble.Lines[(int)moved.Id - 1];
+        int[] unused = LoopbackPort.Free(4);
+        string nowhere = $"127.0.0.1:{unused[0]}:{unused[1]}";
+        await using var tool = new TestTool();
+        tool.Variables["COORDINATION_SERVER"] = leader.ConnectionString;
+        string before = (await tool.SucceedAsync("members", "list", "--json")).Output;
+
+        (await tool.RunAsync("members", "add", $"4={nowhere}")).Expect(ExitCodes.CheckFailed, "Server 4");
+        (await tool.RunAsync("members", "remove", $"{moved.Id}")).Expect(ExitCodes.CheckFailed, "--force");
+        (await tool.RunAsync("members", "add", line, "--observer", "--replace")).Expect(ExitCodes.CheckFailed, "next failure");
+        Assert.Equal(before, (await tool.SucceedAsync("members", "list", "--json")).Output);
+
+        // A forced member that does not exist uses up the fault tolerance, and only its removal restores it.
+        await tool.SucceedAsync("members", "add", $"4={nowhere}", "--force");
+        await ensemble.ServesAsync(Cancellation);
+        (await tool.RunAsync("members", "add", $"5=127.0.0.1:{unused[2]}:{unused[3]}")).Expect(ExitCodes.CheckFailed, "Server 5");
+        await tool.SucceedAsync("members", "remove", "4");
+
+        // A server that follows the leader can be added, but not under a wrong address.
+        await tool.SucceedAsync("members", "remove", $"{moved.Id}", "--force");
+        await moved.KillAsync();
+        moved.WriteConfiguration();
+        moved.Start();
+        await ensemble.ServesAsync(Cancellation);
+        (await tool.RunAsync("members", "add", $"{moved.Id}={nowhere}")).Expect(ExitCodes.CheckFailed, $"127.0.0.1:{unused[1]}");
+        await tool.SucceedAsync("members", "add", line);
+        await ensemble.ServesAsync(Cancellation);
+
+        // The first step in replacing a failed member needs no force, once the leader has noticed the failure.
+        await other.KillAsync();
+        CommandResult? last = null;
+        await Eventually.HoldsAsync(
+            async () => (last = await tool.RunAsync("members", "remove", $"{other.Id}")).ExitCode == ExitCodes.Success,
+            Hang.Limit, () => last!.Error, Cancellation);
+    }
+}
