@@ -47,6 +47,9 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
             Metrics = options.IncludeMetrics && server.Problem is null
                 ? StatusReplies.ParseMetrics(await probes[i].AskAsync("mntr", cancellationToken))
                 : server.Metrics,
+            Diagnostics = options.IncludeDiagnostics && MayHaveDiagnostics(server)
+                ? StatusReplies.ParseMetrics(await probes[i].AskAsync("diag", cancellationToken))
+                : server.Diagnostics,
         }));
         return new()
         {
@@ -58,6 +61,11 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
 
     private static bool IsServingMember(EnsembleServer server) =>
         server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
+
+    /// <summary>Other servers log an unknown command as a malformed request. A server that is not serving does not report its version.</summary>
+    private static bool MayHaveDiagnostics(EnsembleServer server) => server.Version is { } version
+        ? version.Contains("-coordination-", StringComparison.Ordinal) && !version.Contains("-coordination-0.1.", StringComparison.Ordinal)
+        : server.Role == ServerRole.NotServing;
 
     private async Task ReadConfigurationAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {

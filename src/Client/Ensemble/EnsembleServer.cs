@@ -62,4 +62,10 @@ public sealed record EnsembleServer
     /// <see cref="EnsembleStatusOptions.IncludeMetrics"/> is set and the server allows that command.
     /// </summary>
     public IReadOnlyDictionary<string, string> Metrics { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>
+    /// Gets the reply to <c>diag</c>, with keys such as <c>not_ready</c>. It is empty unless
+    /// <see cref="EnsembleStatusOptions.IncludeDiagnostics"/> is set and the server has and allows that command.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Diagnostics { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -8,4 +8,10 @@ public sealed record EnsembleStatusOptions
 
     /// <summary>Gets a value indicating whether to also send <c>mntr</c>, which fills <see cref="EnsembleServer.Metrics"/>.</summary>
     public bool IncludeMetrics { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether to also send <c>diag</c>, which fills <see cref="EnsembleServer.Diagnostics"/>. A server without that
+    /// command may log a warning if it is not serving.
+    /// </summary>
+    public bool IncludeDiagnostics { get; init; }
 }

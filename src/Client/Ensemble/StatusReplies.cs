@@ -41,7 +41,7 @@ internal static class StatusReplies
         };
     }
 
-    /// <summary>The metrics in a reply to <c>mntr</c>. A refusal contains none.</summary>
+    /// <summary>The keys and values in a reply to <c>mntr</c> or <c>diag</c>. A refusal contains none.</summary>
     public static Dictionary<string, string> ParseMetrics(string reply) => Pairs(reply, '\t');
 
     /// <summary>The member ID in a reply to <c>conf</c>. A refusal contains none.</summary>

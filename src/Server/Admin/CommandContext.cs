@@ -78,6 +78,9 @@ internal sealed class CommandContext(
     /// <summary>The certificates of each kind of port, or null where TLS is off.</summary>
     public IReadOnlyList<(string Port, TlsCertificates? Certificates)> Certificates { get; set; } = [];
 
+    /// <summary>The warnings and errors that the server has logged, or null if they are not kept.</summary>
+    public RecentProblems? Problems { get; init; }
+
     public long UptimeMilliseconds => clock.Milliseconds - _startedAt;
 
     public ReplicaTime Now => clock.Now;

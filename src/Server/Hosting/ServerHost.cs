@@ -38,16 +38,16 @@ internal sealed class ServerHost : IAsyncDisposable
         _time = surroundings.Time;
         MonotonicClock clock = new(_time, surroundings.TimeIsGiven);
         _isTimeGiven = clock.IsGiven;
-        _log = new ServerLog(surroundings.Loggers.CreateLogger("Coordination.Server"), clock);
+        RecentProblems problems = new(surroundings.Loggers.CreateLogger("Coordination.Server"), clock);
+        _log = new ServerLog(problems, clock);
         _log.Prepare();
         StorageOptions storage = ComponentOptions.Storage(options) with { History = ComponentOptions.History(options, clock, _log) };
         TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, surroundings.Time) : null;
         ExpectedData.Require(disk, storage, options);
-        _member = Member.Open(options, disk, storage, _log, surroundings);
+        _member = Member.Open(options, disk, storage, _log, surroundings with { StatusChanged = problems.OnStatusChanged + surroundings.StatusChanged });
         _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options);
 
-        // Create the meter only after storage has opened. An undisposed meter stays in the process, so repeated failed starts would leak
-        // meters.
+        // Create the meter only after storage has opened. An undisposed meter stays in the process, so failed starts would leak meters.
         _metrics = new ServerMetrics(surroundings.Meters);
         PollingThread? poll = null;
         try
@@ -59,7 +59,7 @@ internal sealed class ServerHost : IAsyncDisposable
             disk.Started();
 
             poll = UsesPolling(options) ? new PollingThread(SleepingClock(clock), options.SpinOf(_member is not null)) : null;
-            CommandContext facts = new(replica, _storage, options, _metrics, clock, _log.Mask);
+            CommandContext facts = new(replica, _storage, options, _metrics, clock, _log.Mask) { Problems = problems };
             _loop = new ReplicaLoop(replica, new ReplicaLoopDependencies
             {
                 Storage = _storage,

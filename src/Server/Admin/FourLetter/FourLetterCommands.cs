@@ -21,8 +21,8 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private static readonly Dictionary<int, string> Known = new[]
     {
-        "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", RequestLeadership, "ruok", "srst", "srvr", "stat",
-        SetTraceMask, "wchc", "wchp", "wchs", YieldLeadership,
+        "conf", "cons", "crst", "diag", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", RequestLeadership, "ruok", "srst", "srvr",
+        "stat", SetTraceMask, "wchc", "wchp", "wchs", YieldLeadership,
     }.ToDictionary(Encode);
 
     /// <summary>ClickHouse Keeper's command that makes a follower ask for leadership.</summary>
@@ -34,7 +34,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     private const string ReadOnlyLine = "READ-ONLY mode; serving only read-only clients\n";
 
     /// <summary>The commands that a member also answers while it has no leader.</summary>
-    private static readonly HashSet<string> WithoutQuorum = ["envi", "gtmk", "ruok", SetTraceMask];
+    private static readonly HashSet<string> WithoutQuorum = ["diag", "envi", "gtmk", "ruok", SetTraceMask];
 
     /// <inheritdoc/>
     public bool IsCommand(int word) => word == TelnetInterrupt || Known.ContainsKey(word);
@@ -89,7 +89,8 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     /// <summary>Many configurations allow <c>*</c> for monitoring, so the commands that change the leader must be named explicitly.</summary>
     private bool IsAllowed(string name) => name is RequestLeadership or YieldLeadership
         ? allowed.Contains(name)
-        : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && facts.Options.Ensemble.ReadOnlyMode);
+        : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && facts.Options.Ensemble.ReadOnlyMode)
+            || (name == "diag" && allowed.Contains("mntr"));
 
     private IEnumerable<string> Answer(
         string name, long argument, ConnectedClient client, ClientTraffic traffic, SystemStatistics? outside) => name switch
@@ -97,6 +98,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             "conf" => [ConfCommand.Write(facts, outside!)],
             "cons" => ConnectionCommands.Write(client, traffic, brief: false),
             "crst" => [ResetConnections(traffic)],
+            "diag" => [DiagCommand.Write(facts, StatusCollector.Collect(facts, traffic))],
             "dirs" => [$"datadir_size: {outside!.DataBytes}\nlogdir_size: {outside.LogBytes}\n"],
             "dump" => traffic.Share("dump", () => SessionDumpCommand.Write(facts, traffic)),
             "envi" => [EnviCommand.Write()],

@@ -1,0 +1,69 @@
+using System.Globalization;
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Leading;
+using Coordination.Server.Diagnostics;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Server.Admin;
+
+/// <summary>The command <c>diag</c>: what the server knows about its own faults and risks, as keys and values separated by a tab.</summary>
+internal static class DiagCommand
+{
+    /// <summary>How long a ready server reports a logged problem. A lasting problem is logged again within a minute or two.</summary>
+    private const long RecentMilliseconds = 5 * 60_000;
+
+    public static string Write(CommandContext server, ServerStatus status) => string.Concat(
+        Problems(server, status).Concat(server.Ensemble is { } peer ? Ensemble(peer) : []).Concat(Settings(server))
+            .Select(static line => string.Create(CultureInfo.InvariantCulture, $"{line.Key}\t{line.Value}\n")));
+
+    private static IEnumerable<(string Key, string Value)> Problems(CommandContext server, ServerStatus status)
+    {
+        if (status.NotReadyReason is { } reason)
+            yield return ("not_ready", reason);
+
+        long now = server.Now.MonotonicMilliseconds;
+        foreach ((int index, LoggedProblem problem) in (server.Problems?.Read() ?? [])
+            .Where(problem => !status.IsServing || status.IsReadOnly || now - problem.LoggedAt < RecentMilliseconds).Index())
+        {
+            string level = problem.Level == LogLevel.Warning ? "warning" : "error";
+            yield return (
+                $"log.{index}",
+                string.Create(CultureInfo.InvariantCulture, $"{level}\t{problem.EventId}\t{Math.Max(0, now - problem.LoggedAt)}\t{problem.Text}"));
+        }
+    }
+
+    private static IEnumerable<(string Key, string Value)> Ensemble(ZabPeer peer)
+    {
+        if (peer.Guard.Identity is { IsCommitted: true } identity)
+            yield return ("ensemble_id", identity.Id.ToString("N"));
+        foreach (QuorumMember member in peer.Membership.Committed.Members)
+            yield return ($"member.{member.Id}", member.Addresses[0].Election.ToString());
+
+        // Unlike the metrics, this includes the servers that follow without being members yet.
+        if (peer.LeaderStatistics is not null)
+        {
+            yield return ("in_sync", string.Join(',', peer.Learners.Where(static learner => learner.Stage >= LearnerStage.Synchronised)
+                .Select(static learner => learner.Link.Sid).Append(peer.Options.Sid).Distinct().Order()));
+        }
+    }
+
+    private static IEnumerable<(string Key, string Value)> Settings(CommandContext server)
+    {
+        static (string, string) Switch(string name, bool isOn) => ($"setting.{name}", isOn ? "yes" : "no");
+
+        CoordinationServerOptions options = server.Options;
+        yield return Switch("forceSync", options.ForceSync);
+        yield return Switch("skipACL", options.Security.SkipAccessLists);
+        yield return Switch("enforceQuota", options.EnforceQuota);
+        yield return Switch("autopurge", options.PurgeOldFiles);
+        yield return Switch("sessionSecret", options.Security.EnsembleSecretFile is not null);
+        if (server.Ensemble is null)
+            yield break;
+
+        yield return Switch("db.autocreate", options.CreateDatabase);
+        yield return Switch("digest.enabled", options.WriteDigests);
+        yield return Switch(
+            "memberAuthentication", options.QuorumTls is { Enabled: true, PortUnification: false } || options.QuorumSasl.RequireIncoming);
+    }
+}

@@ -1,0 +1,79 @@
+using Coordination.Server.Consensus;
+using Coordination.Server.Threading;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Server.Diagnostics;
+
+/// <summary>A warning or an error in the server's log.</summary>
+/// <param name="Level">Its severity.</param>
+/// <param name="EventId">Its id in the log event reference.</param>
+/// <param name="Text">The formatted message.</param>
+/// <param name="LoggedAt">When it was last logged, in monotonic milliseconds.</param>
+internal sealed record LoggedProblem(LogLevel Level, int EventId, string Text, long LoggedAt);
+
+/// <summary>
+/// Forwards the server's log, and keeps the latest warning or error of each event for the command <c>diag</c>. A new event needs no code
+/// here. Problems are kept even if the application's logger discards them.
+/// </summary>
+internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILogger
+{
+    private const int MaxProblems = 64;
+    private const int MaxTextLength = 2000;
+
+    /// <summary>This one event carries all warnings about the configuration.</summary>
+    private const int ConfigurationEvent = 500;
+
+    private readonly Lock _gate = new();
+    private readonly List<LoggedProblem> _problems = [];
+
+    /// <summary>Returns the problems since the member last joined a quorum, errors first and then the newest first.</summary>
+    public LoggedProblem[] Read()
+    {
+        lock (_gate)
+            return [.. Enumerable.Reverse(_problems).OrderByDescending(static problem => problem.Level)];
+    }
+
+    /// <summary>Forgets all problems when the member begins to serve, because whatever kept it out has ended.</summary>
+    public void OnStatusChanged(PeerStatus status, bool isServing)
+    {
+        if (!status.IsEstablished || !isServing)
+            return;
+
+        lock (_gate)
+            _problems.Clear();
+    }
+
+    /// <inheritdoc/>
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => inner.BeginScope(state);
+
+    /// <inheritdoc/>
+    public bool IsEnabled(LogLevel logLevel) => logLevel is >= LogLevel.Warning and < LogLevel.None || inner.IsEnabled(logLevel);
+
+    /// <inheritdoc/>
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (logLevel > LogLevel.Warning || (logLevel == LogLevel.Warning && !IsSkipped(eventId.Id)))
+            Keep(logLevel, eventId.Id, formatter(state, exception));
+        if (inner.IsEnabled(logLevel))
+            inner.Log(logLevel, eventId, state, exception, formatter);
+    }
+
+    /// <summary>
+    /// Warnings about clients can contain session ids and znode paths, and <c>diag</c> needs no authentication. Events 402, 503 and 762
+    /// only repeat settings that are reported anyway.
+    /// </summary>
+    private static bool IsSkipped(int warning) => warning is (>= 200 and < 400) or 600 or 830 or 883 or 884 or 402 or 503 or 762;
+
+    private void Keep(LogLevel level, int id, string message)
+    {
+        string text = string.Concat(message.Take(MaxTextLength).Select(static c => char.IsControl(c) ? ' ' : c));
+        lock (_gate)
+        {
+            _problems.RemoveAll(problem => problem.EventId == id && (id != ConfigurationEvent || problem.Text == text));
+            if (_problems.Count == MaxProblems)
+                _problems.RemoveAt(0);
+            _problems.Add(new LoggedProblem(level, id, text, clock.Milliseconds));
+        }
+    }
+}
