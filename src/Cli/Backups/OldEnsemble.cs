@@ -63,7 +63,7 @@ internal static class OldEnsemble
                 ? new DnsEndPoint(uri.IdnHost, uri.Port > 0 ? uri.Port : DefaultClientPort)
                 : throw CliException.Usage($"'{server}' is not a server address. Write it as HOST:PORT."));
 
-    private static async Task<bool> AcceptsAsync(DnsEndPoint address, CancellationToken cancellationToken)
+    public static async Task<bool> AcceptsAsync(DnsEndPoint address, CancellationToken cancellationToken)
     {
         // A member may list itself with a wildcard address, which says nothing about its host.
         if (IPAddress.TryParse(address.Host, out IPAddress? literal) && (literal.Equals(IPAddress.Any) || literal.Equals(IPAddress.IPv6Any)))

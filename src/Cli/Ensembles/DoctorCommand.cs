@@ -55,14 +55,16 @@ internal sealed class DoctorCommand : CliCommand
         options.ConnectionString = options.ConnectionString.Split('/')[0];
         await using CoordinationClient client = ClientSettings.CreateClient(options);
         using ProgressLine progress = call.Output.Progress("Checking");
-        EnsembleStatus status =
-            await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeMetrics = true }, cancellationToken);
+        EnsembleStatus status = await client.GetEnsembleStatusAsync(
+            new() { Timeout = options.ConnectTimeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
         List<Finding> findings =
         [
             .. EnsembleChecks.Run(status), .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
             .. SecurityChecks.Certificates(status, options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
-            .. SecurityChecks.AdminUsers(status),
+            .. SecurityChecks.AdminUsers(status), .. SettingChecks.Run(status),
         ];
+        if (await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split)
+            findings.Insert(0, split);
         if (!status.HasQuorum)
             return (status, findings);
 
@@ -71,11 +73,16 @@ internal sealed class DoctorCommand : CliCommand
             await client.ConnectAsync(cancellationToken);
             findings.AddRange(await SecurityChecks.RootAclAsync(client, options, status, cancellationToken));
             findings.AddRange(await ZnodeChecks.RunAsync(client, call.Get(_maxZnodes), progress, cancellationToken));
+            findings.AddRange(await UsageChecks.QuotasAsync(client, status, cancellationToken));
+            if (call.Get(_maxZnodes) > 0 && findings.Exists(static finding => finding.Check == "memory"))
+                findings.Add(await UsageChecks.LargestSubtreesAsync(client, call.Get(_maxZnodes), progress, cancellationToken));
         }
         catch (CoordinationException e)
         {
-            findings.Add(
-                new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}", "Check the credentials and the servers' logs."));
+            findings.Add(new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}",
+                findings.Exists(static finding => finding.Check == "serving")
+                    ? "First resolve the errors of the servers that are not ready."
+                    : "Check the credentials and the servers' logs."));
         }
 
         return (status, findings);

@@ -15,14 +15,11 @@ internal static class EnsembleChecks
                 "Start a majority of the voters, and check that they reach each other's quorum and election ports.");
         }
 
-        if (Array.Find(answering, static server => server.Role == ServerRole.Standalone) is { } alone)
+        if (answering is [{ Role: ServerRole.Standalone }])
         {
-            yield return answering.Length > 1
-                ? new(Severity.Error, "standalone", $"{alone.Address} is standalone, so it shares no data or locks with the other servers.",
-                    "Give all servers the same member list, or list only one address of this server in the connection string.")
-                : new(Severity.Note, "standalone",
-                    "The server is standalone: it has the only copy of the data, and clients wait while it is down.",
-                    "For production, run three members. 'coordination init' creates their files.");
+            yield return new(Severity.Note, "standalone",
+                "The server is standalone: it has the only copy of the data, and clients wait while it is down.",
+                "For production, run three members. 'coordination init' creates their files.");
         }
 
         if (answering.Select(static server => server.Version).OfType<string>().Distinct(StringComparer.Ordinal)

@@ -27,6 +27,7 @@ internal sealed class AddMemberCommand : CliCommand
         new("--client-port") { Description = "The member's plain-text client port. Omit it if there is only TLS." };
     private readonly Option<bool> _observer = new("--observer") { Description = "Add a member that does not vote." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Change the addresses or the role of an existing member." };
+    private readonly Option<bool> _force = Membership.ForceOption();
 
     public AddMemberCommand()
         : base(
@@ -38,6 +39,7 @@ internal sealed class AddMemberCommand : CliCommand
         Add(_clientPort);
         Add(_observer);
         Add(_replace);
+        Add(_force);
     }
 
     public override string Remarks => """
@@ -66,7 +68,7 @@ internal sealed class AddMemberCommand : CliCommand
         if (joining.ClientAddress is null && current.Members.All(static member => member.ClientAddress is not null))
             throw CliException.Usage("The other members list a client port, so this one needs one too. Pass --client-port.");
 
-        await Membership.ChangeAsync(call, client, current, [.. others, joining], cancellationToken);
+        await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
         call.Output.Note($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader.");
         if (joining.ClientAddress is { } plain && ClientSettings.UsesTls(await call.Connection.GetSettingsAsync(cancellationToken)))
             call.Output.Warning($"Member {joining.Id} accepts clients without TLS on port {plain.Port} from its next start.");
@@ -107,9 +109,10 @@ internal sealed class AddMemberCommand : CliCommand
 internal sealed class RemoveMemberCommand : CliCommand
 {
     private readonly Argument<long> _id = new("id") { Description = "The member's id." };
+    private readonly Option<bool> _force = Membership.ForceOption();
 
     public RemoveMemberCommand()
-        : base("remove", "Remove a member from a running ensemble.", "coordination members remove 4") => Add(_id);
+        : base("remove", "Remove a member from a running ensemble.", "coordination members remove 4") => AddAll(_id, _force);
 
     public override string Remarks => "The server keeps following the leader, without a vote, until you stop it.";
 
@@ -126,7 +129,7 @@ internal sealed class RemoveMemberCommand : CliCommand
         if (!Array.Exists(others, static member => member.IsParticipant))
             throw new CliException(ExitCodes.Rejected, $"Member {id} is the last voter, so it cannot be removed.");
 
-        await Membership.ChangeAsync(call, client, current, others, cancellationToken);
+        await Membership.ChangeAsync(call, client, current, others, call.Get(_force), cancellationToken);
         call.Output.Note($"Removed member {id}. You can now stop it.");
         return ExitCodes.Success;
     }

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -15,9 +16,16 @@ internal static class Membership
             ?? throw new CliException(ExitCodes.Rejected, "The server is standalone, so it has no members.");
     }
 
-    /// <summary>Replaces the list, unless another change came first, and shows the result.</summary>
+    /// <summary>Creates the option that skips <see cref="ChangeGuard"/>.</summary>
+    public static Option<bool> ForceOption() => new("--force")
+    {
+        Description = "Make the change even if a new voter is not running, or if no fault tolerance remains.",
+        Arity = ArgumentArity.Zero,
+    };
+
+    /// <summary>Replaces the list, unless that is unsafe or another change came first, and shows the result.</summary>
     public static async Task ChangeAsync(
-        Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members,
+        Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members, bool force,
         CancellationToken cancellationToken)
     {
         if (current.IsHierarchical)
@@ -26,6 +34,9 @@ internal static class Membership
 
         // Servers accept a member without a plain-text client port only in a complete list.
         var wanted = new QuorumConfiguration(members, current.Version);
+        if (!force)
+            await ChangeGuard.RequireSafeAsync(call, current, wanted, cancellationToken);
+
         QuorumConfiguration result;
         try
         {

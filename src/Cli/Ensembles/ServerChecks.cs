@@ -21,11 +21,8 @@ internal static class ServerChecks
                 "Start the server, or check its address, the firewall and the TLS options.");
         }
 
-        if (server.Role is ServerRole.NotServing or ServerRole.ReadOnly)
-        {
-            yield return new(Severity.Error, "serving", $"{name} is running, but has no leader.",
-                "Read its log. It may be loading data, or unable to reach the other members.");
-        }
+        foreach (Finding finding in ServerReport.Findings(server))
+            yield return finding;
 
         if (server.Lag > MaxLag)
         {
@@ -57,6 +54,12 @@ internal static class ServerChecks
             yield return new(Severity.Note, "skipped",
                 $"Disk space, memory, file descriptors and AdminServer access were not checked on {silent}.",
                 "Add mntr to 4lw.commands.whitelist.");
+        }
+
+        if (Names(static server => server.Diagnostics.Count == 0) is [_, ..] unexplained)
+        {
+            yield return new(Severity.Note, "skipped", $"Settings and logged problems were not checked on {unexplained}.",
+                "Only Coordination 0.2 or later reports them, with mntr or diag in 4lw.commands.whitelist.");
         }
 
         if (Names(static server => server.Metrics.Count > 0 && Metric(server, "disk_free_bytes") is null) is [_, ..] older)

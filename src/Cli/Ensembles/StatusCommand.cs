@@ -10,7 +10,8 @@ internal sealed class StatusCommand()
 {
     public override string Remarks => """
         Lag is the number of transactions that a server is behind the leader. Latency is its average and longest time to answer a request.
-        --connect-timeout limits the wait for each server. The exit code is 27 without a quorum, and 20 if no server answers.
+        --connect-timeout limits the wait for each server.
+        The exit code is 27 without a quorum or with servers of different ensembles, and 20 if no server answers.
         """;
 
     /// <summary>The members that the connection string lacks, and whose client addresses are unknown.</summary>
@@ -23,8 +24,13 @@ internal sealed class StatusCommand()
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
         await using CoordinationClient client = ClientSettings.CreateClient(options);
         EnsembleStatus status;
+        Finding? split;
         using (call.Output.Progress("Asking the servers"))
-            status = await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout }, cancellationToken);
+        {
+            status = ServerReport.WithCauses(
+                await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeDiagnostics = true }, cancellationToken));
+            split = await SplitCheck.RunAsync(call, client, status, cancellationToken);
+        }
 
         if (call.Json)
         {
@@ -48,6 +54,8 @@ internal sealed class StatusCommand()
         if (status.Servers.All(static server => server.Role == ServerRole.Unreachable))
             throw new CliException(
                 ExitCodes.CannotConnect, "No server answered. Check the addresses and the TLS options, and that the servers are running.");
+        if (split is not null)
+            throw new CliException(ExitCodes.CheckFailed, $"{split.Message} {split.Advice}");
         return status.HasQuorum
             ? ExitCodes.Success
             : throw new CliException(

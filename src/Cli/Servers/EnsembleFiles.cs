@@ -111,6 +111,9 @@ internal static class EnsembleFiles
             # One day of history for "coordination restore --to".
             coordination.retainHistoryInMinutes=1440
 
+            # Writes that exceed a limit from "coordination quota set" are rejected.
+            enforceQuota=true
+
             # Clients need TLS and a certificate. There is no plain-text port.
             secureClientPort={member.Ports.Client}{Loopback("secureClientPortAddress")}
             ssl.keyStore.location={keys}/member.pem

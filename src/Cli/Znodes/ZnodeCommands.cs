@@ -10,5 +10,6 @@ internal static class ZnodeCommands
     [
         new ListCommand(), new TreeCommand(), new GetCommand(), new SetCommand(), new CreateCommand(), new RemoveCommand(), new StatCommand(),
         AclShowCommand.CreateGroup(), new FindCommand(), new WatchCommand(), new ExportCommand(), new ImportCommand(),
+        new DiskUsageCommand(), QuotaCommand.CreateGroup(),
     ];
 }

@@ -27,10 +27,10 @@ internal struct QuotaText
     public long Bytes { get; set; } = -1;
 
     /// <summary>The znode count above which creates are rejected.</summary>
-    public long? CountHardLimit { get; private set; }
+    public long? CountHardLimit { get; set; }
 
     /// <summary>The data size in bytes above which writes are rejected.</summary>
-    public long? ByteHardLimit { get; private set; }
+    public long? ByteHardLimit { get; set; }
 
     /// <summary>
     /// Parses quota text. Clients can write any text, so a malformed pair counts as missing. Apache fails the write or exits.

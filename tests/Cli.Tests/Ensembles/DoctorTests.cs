@@ -2,6 +2,7 @@ using System.Text.Json;
 using Coordination.Cli.Ensembles;
 using Coordination.Client;
 using Coordination.Protocol;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Cli.Tests.Ensembles;
 
@@ -44,6 +45,30 @@ public sealed class DoctorTests
 
         Assert.Equal(isNamed ? 0 : 1, findings.EnumerateArray().Count(static finding =>
             (finding.GetProperty("check").GetString(), finding.GetProperty("severity").GetString()) == ("admin-users", "error")));
+    }
+
+    [Fact]
+    public async Task A_serving_server_reports_a_logged_warning_for_five_minutes()
+    {
+        FakeTimeProvider time = new(DateTimeOffset.UtcNow);
+        await using TestTool tool = await TestTool.StartAsync(
+            new() { TimeProvider = time, Configure = static options => options.FourLetterWords = new HashSet<string> { "mntr", "typo" } });
+
+        string recent = (await tool.RunAsync("doctor")).Output;
+        time.Advance(TimeSpan.FromMinutes(5));
+
+        Assert.Contains("'typo' is not a known four-letter command", recent, StringComparison.Ordinal);
+        Assert.DoesNotContain("typo", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("zk1:2181", "settings Warning, settings Warning")]
+    [InlineData("127.0.0.1:2181", "")]
+    public void Missing_secrets_are_unsafe_only_on_a_network(string address, string expected)
+    {
+        Dictionary<string, string> settings = new() { ["setting.sessionSecret"] = "no", ["setting.memberAuthentication"] = "no" };
+
+        Assert.Equal(expected, Describe(SettingChecks.Run(new() { Servers = [Healthy with { Address = address, Diagnostics = settings }] })));
     }
 
     [Theory]

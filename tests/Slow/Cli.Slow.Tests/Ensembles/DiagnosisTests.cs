@@ -44,6 +44,28 @@ public sealed class DiagnosisTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Two_Apache_leaders_are_an_error_although_their_member_lists_overlap()
+    {
+        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(new()
+        {
+            Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Apache],
+            Configuration = new Dictionary<string, string> { ["standaloneEnabled"] = "false" },
+        });
+        ProgramMember alone = ensemble.Members[0];
+        alone.WriteConfiguration();
+        await File.WriteAllLinesAsync(
+            alone.ConfigurationFile, (await File.ReadAllLinesAsync(alone.ConfigurationFile, Cancellation)).Except(ensemble.Lines.Skip(1)),
+            Cancellation);
+        ensemble.StartAll();
+        await ensemble.ServesAsync([alone], Cancellation);
+        await ensemble.ServesAsync([ensemble.Members[1], ensemble.Members[2]], Cancellation);
+
+        (await _tool.RunAsync("status", "--server", ensemble.ConnectionString)).Expect(ExitCodes.CheckFailed, "a leader with a quorum");
+        (await _tool.RunAsync("members", "add", $"4=127.0.0.1:{string.Join(':', LoopbackPort.Free(2))}", "--observer", "--server",
+            ensemble.ConnectionString)).Expect(ExitCodes.CheckFailed, "different ensembles");
+    }
+
+    [Fact]
     public async Task A_member_reports_why_it_does_not_serve_and_forgets_causes_that_have_ended()
     {
         await using ProgramEnsemble earlier =

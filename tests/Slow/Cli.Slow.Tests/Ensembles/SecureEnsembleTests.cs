@@ -28,7 +28,7 @@ public sealed class SecureEnsembleTests
 
         await UseAsApplicationAsync(tool, made);
         await tool.SucceedAsync("quota", "set", "/greeting", "--count", "1");
-        (await tool.RunAsync("create", "/greeting/child")).Expect(ExitCodes.Rejected, "quota");
+        (await tool.RunAsync("create", "/greeting/child")).Expect(ExitCodes.Rejected, "QuotaExceeded");
         await TransferAsync(tool, leader, admin);
         string report = (await tool.RunAsync("doctor")).Output;
         Assert.Contains("Clients must authenticate", report, StringComparison.Ordinal);

@@ -85,6 +85,12 @@ public sealed class QuotaTests : IAsyncDisposable
         (await _tool.RunAsync("quota", "set", "/app")).Expect(ExitCodes.Usage, "--count");
         (await _tool.RunAsync("quota", "set", "/app", "--bytes", "1,5M")).Expect(ExitCodes.Usage, "such as");
         (await _tool.RunAsync("quota", "set", "/app", "--count", "1")).Expect(ExitCodes.Success, "enforceQuota").Expect(0, "already above");
+
+        // The warning names a znode, so it must not reach a caller that has not authenticated.
+        await _tool.SucceedAsync("create", "/app/more");
+        await Eventually.HoldsAsync(
+            () => server.Process.Output.Contains("QuotaExceeded", StringComparison.Ordinal), Hang.Limit, () => server.Process.Output, Cancellation);
+        Assert.DoesNotContain("QuotaExceeded", await server.AskAsync("diag", Cancellation), StringComparison.Ordinal);
     }
 
     [Theory]

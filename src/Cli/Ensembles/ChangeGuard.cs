@@ -1,0 +1,107 @@
+using System.Net;
+using Coordination.Cli.Backups;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>
+/// Refuses a change of members that adds a voter that is not running, or that gives up the last fault tolerance. The servers check only
+/// that a bare majority of the new voters is running.
+/// </summary>
+internal static class ChangeGuard
+{
+    /// <summary>Throws if the change is unsafe. The lists differ in one member at most.</summary>
+    public static async Task RequireSafeAsync(
+        Invocation call, QuorumConfiguration current, QuorumConfiguration wanted, CancellationToken cancellationToken)
+    {
+        QuorumMember[] before = [.. current.Members.Where(static member => member.IsParticipant)];
+        QuorumMember[] after = [.. wanted.Members.Where(static member => member.IsParticipant)];
+        QuorumMember? changed = after.Except(before).FirstOrDefault();
+        EnsembleStatus status = await AskAsync(call, changed, cancellationToken);
+        if (changed is null && before.Length == after.Length)
+            return;
+
+        bool[] answers = await Task.WhenAll(before.Select(voter => IsRunningAsync(voter, status, cancellationToken)));
+        HashSet<long> running = [.. before.Where((_, i) => answers[i]).Select(static voter => voter.Id)];
+        int spareBefore = running.Count - Majority(before);
+
+        // New ports on the same host open only with the change, so they cannot be checked.
+        if (changed is not null && (!current.IsParticipant(changed.Id) || current.Find(changed.Id)!.Addresses[0].Host != changed.Addresses[0].Host))
+        {
+            string? problem = await ExamineAsync(changed, before, status, cancellationToken);
+            if (problem is not null && !current.IsParticipant(changed.Id))
+                throw Refusal(problem);
+            _ = problem is null ? running.Add(changed.Id) : running.Remove(changed.Id);
+        }
+
+        long[] missing = [.. after.Select(static voter => voter.Id).Except(running)];
+        int spare = after.Length - missing.Length - Majority(after);
+        if (spare < Math.Clamp(spareBefore, 0, 1))
+        {
+            throw Refusal(
+                $"Afterwards, {after.Length - missing.Length} of {Formats.Count(after.Length, "voter")} would be running, "
+                + (spare < 0 ? "which is not a quorum. " : "so the next failure would stop the ensemble. ")
+                + (missing.Length > 0
+                    ? $"First start or remove the voters that are not known to follow the leader: {string.Join(", ", missing)}."
+                    : "Add another voter first."));
+        }
+    }
+
+    private static int Majority(QuorumMember[] voters) => (voters.Length / 2) + 1;
+
+    private static CliException Refusal(string reason) =>
+        new(ExitCodes.CheckFailed, $"The members were not changed. {reason} To make the change anyway, pass --force.");
+
+    /// <summary>Asks the servers of the connection and the new voter, and throws unless they are one ensemble.</summary>
+    private static async Task<EnsembleStatus> AskAsync(Invocation call, QuorumMember? joining, CancellationToken cancellationToken)
+    {
+        CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
+        options.ConnectionString = options.ConnectionString.Split('/')[0];
+        if (!options.Tls.Enabled && joining is not null && ClientAddressOf(joining) is { } address)
+            options.ConnectionString += $",{address}";
+
+        await using CoordinationClient client = ClientSettings.CreateClient(options);
+        using ProgressLine progress = call.Output.Progress("Asking the servers");
+        EnsembleStatus status =
+            await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeDiagnostics = true }, cancellationToken);
+        return await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split ? throw Refusal(split.Message) : status;
+    }
+
+    /// <summary>Says why a server cannot vote under this address, or returns null.</summary>
+    private static async Task<string?> ExamineAsync(
+        QuorumMember joining, QuorumMember[] voters, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        // The leader knows a follower by its id, so a wrong address would show only in the next election. A closed port proves nothing
+        // if this machine cannot reach the other election ports either.
+        if (!await AcceptsAsync(joining, cancellationToken)
+            && (await Task.WhenAll(voters.Select(voter => AcceptsAsync(voter, cancellationToken)))).Contains(true))
+        {
+            return $"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. "
+                + "Check the address, and start the server first.";
+        }
+
+        return await IsRunningAsync(joining, status, cancellationToken)
+            ? null
+            : $"Server {joining.Id} is not known to follow the leader. Start it with a member list that has the current members and itself, "
+                + "and name all servers in --server.";
+    }
+
+    /// <summary>Relies on the leader or the server itself. If neither can be asked, an open election port has to do.</summary>
+    private static async Task<bool> IsRunningAsync(QuorumMember member, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        string[]? inSync = status.Leader?.Diagnostics.GetValueOrDefault("in_sync")?.Split(',');
+        EnsembleServer[] own = [.. status.Servers.Where(server => server.Id == member.Id || server.Address == ClientAddressOf(member))];
+        return inSync is null && own.Length == 0
+            ? await AcceptsAsync(member, cancellationToken)
+            : inSync?.Contains($"{member.Id}", StringComparer.Ordinal) == true || Array.Exists(own, SplitCheck.IsServingMember);
+    }
+
+    private static string? ClientAddressOf(QuorumMember member) => member.ClientAddress is { Port: > 0 } client
+        ? (client.IsWildcard ? client with { Host = member.Addresses[0].Host } : client).ToString()
+        : null;
+
+    private static async Task<bool> AcceptsAsync(QuorumMember member, CancellationToken cancellationToken) =>
+        member.Addresses[0] is { Host.Length: > 0, ElectionPort: > 0 and <= IPEndPoint.MaxPort } address
+        && await OldEnsemble.AcceptsAsync(new DnsEndPoint(address.Host, address.ElectionPort), cancellationToken);
+}

@@ -1,0 +1,63 @@
+using System.Globalization;
+using Coordination.Client;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Turns a server's reply to <c>diag</c> into findings. The texts are the server's, so a new kind of fault needs no code here.</summary>
+internal static class ServerReport
+{
+    public static IEnumerable<Finding> Findings(EnsembleServer server)
+    {
+        bool isOut = server.Role is ServerRole.NotServing or ServerRole.ReadOnly;
+        Entry[] log = Log(server);
+        if (server.Diagnostics.GetValueOrDefault("not_ready") is { } reason)
+        {
+            yield return new(Severity.Error, "serving", $"{server.Address} is not ready. {reason}",
+                log.Length > 0 ? "See what it has logged, below." : "Run the check again. If this lasts, read the server's log.");
+        }
+        else if (isOut)
+        {
+            yield return new(Severity.Error, "serving", $"{server.Address} is running, but has no leader.",
+                "Read its log. A Coordination server also reports the cause here if 4lw.commands.whitelist has mntr or diag.");
+        }
+
+        // What a serving member has logged may be over by now.
+        foreach (Entry entry in log)
+        {
+            yield return new(
+                isOut ? Severity.Error : entry.IsError ? Severity.Warning : Severity.Note, isOut ? "serving" : "log",
+                $"{server.Address}: {entry.Text}", entry.Source);
+        }
+    }
+
+    /// <summary>Replaces the SDK's general description of each server's problem with the server's own.</summary>
+    public static EnsembleStatus WithCauses(EnsembleStatus status) => status with
+    {
+        Servers = [.. status.Servers.Select(static server => server with { Problem = Cause(server) ?? server.Problem })],
+    };
+
+    /// <summary>The value of a yes-or-no setting, or null if the server does not report it.</summary>
+    public static bool? Setting(EnsembleServer server, string name) =>
+        server.Diagnostics.GetValueOrDefault($"setting.{name}") is { } value ? value == "yes" : null;
+
+    private static string? Cause(EnsembleServer server) =>
+        server.Role is ServerRole.NotServing or ServerRole.ReadOnly && Log(server) is [_, ..] log
+            ? string.Join(' ', log.Select(static cause => cause.Text))
+            : server.Diagnostics.GetValueOrDefault("not_ready");
+
+    private static Entry[] Log(EnsembleServer server)
+    {
+        List<Entry> entries = [];
+        while (server.Diagnostics.GetValueOrDefault($"log.{entries.Count}")?.Split('\t', 4) is [var level, var id, var age, var text])
+        {
+            string when = uint.TryParse(age, NumberStyles.None, CultureInfo.InvariantCulture, out uint milliseconds)
+                ? $"{Formats.Duration(TimeSpan.FromMilliseconds(milliseconds))} ago"
+                : "long ago";
+            entries.Add(new(level == "error", $"{text.TrimEnd('.')}.", $"The server logged this {when} as event {id}."));
+        }
+
+        return [.. entries];
+    }
+
+    private sealed record Entry(bool IsError, string Text, string Source);
+}

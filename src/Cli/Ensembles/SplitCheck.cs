@@ -1,0 +1,127 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Finds out whether the servers of a connection string belong to more than one ensemble.</summary>
+internal static class SplitCheck
+{
+    private const string IdentityPrefix = "ensemble=";
+    private const int IdentityLength = 32;
+
+    /// <summary>Returns the error, or null if nothing shows two ensembles. <paramref name="client"/> is the source of the status.</summary>
+    public static async Task<Finding?> RunAsync(
+        Invocation call, ICoordinationClient client, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        EnsembleServer[] answering = [.. status.Servers.Where(static server => server.Role != ServerRole.Unreachable)];
+        if (answering.Length > 1 && Array.Find(answering, static server => server.Role == ServerRole.Standalone) is { } alone)
+        {
+            return new(Severity.Error, "standalone", $"{alone.Address} is standalone, so it shares no data or locks with the other servers.",
+                "Give all servers the same member list, or list only one address of this server in the connection string.");
+        }
+
+        EnsembleServer[] serving = [.. status.Servers.Where(IsServingMember)];
+        if (serving.Length < 2)
+            return null;
+
+        // A deposed leader can claim its role for a while, but it cannot open a session.
+        bool hasRivalLeaders = serving.Count(static server => server.Role == ServerRole.Leader) > 1;
+        View?[] views = await Task.WhenAll(serving.Select(async server =>
+            (hasRivalLeaders ? null : Reported(server)) ?? await ReadAsync(call, server, cancellationToken)));
+        foreach ((int index, View one) in views.OfType<View>().Index())
+        {
+            foreach (View other in views.OfType<View>().Skip(index + 1))
+            {
+                string? evidence = Compare(one, other)
+                    ?? (await BothLeadAsync(call, client, one, other, cancellationToken) ? "each of them is a leader with a quorum" : null);
+                if (evidence is not null)
+                {
+                    return new(Severity.Error, "ensembles",
+                        $"{one.Server.Address} and {other.Server.Address} belong to different ensembles: {evidence}.",
+                        "Their clients share no data or locks. Correct the connection string. If they should be one ensemble, stop its "
+                        + "clients, back up both sides, and compare the member lists.");
+                }
+            }
+        }
+
+        return null;
+    }
+
+    public static bool IsServingMember(EnsembleServer server) => server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
+
+    private static string? Compare(View one, View other)
+    {
+        if (one.Identity is not null && other.Identity is not null && one.Identity != other.Identity)
+            return $"their identities are {one.Identity} and {other.Identity}";
+
+        // Lists differ during a change, and a member may list itself with a wildcard address. So one common member is enough.
+        static bool AreSame(HostPort left, HostPort right) => left.Port == right.Port
+            && (left.IsWildcard || right.IsWildcard || string.Equals(left.Host, right.Host, StringComparison.OrdinalIgnoreCase));
+        return one.Members.Length > 0 && other.Members.Length > 0 && !one.Members.Any(left => other.Members.Any(right => AreSame(left, right)))
+            ? "their member lists have no address in common"
+            : null;
+    }
+
+    /// <summary>Asks again, because the first replies may have come from before and after a leadership transfer.</summary>
+    private static async Task<bool> BothLeadAsync(
+        Invocation call, ICoordinationClient client, View one, View other, CancellationToken cancellationToken)
+    {
+        if (one.Server.Role != ServerRole.Leader || other.Server.Role != ServerRole.Leader || one.ServerId == other.ServerId)
+            return false;
+
+        TimeSpan timeout = (await call.Connection.CreateOptionsAsync(cancellationToken)).ConnectTimeout;
+        EnsembleStatus again = await client.GetEnsembleStatusAsync(new() { Timeout = timeout }, cancellationToken);
+        return again.Servers.Count(server =>
+            server.Role == ServerRole.Leader && (server.Address == one.Server.Address || server.Address == other.Server.Address)) == 2;
+    }
+
+    private static View? Reported(EnsembleServer server) => server.Diagnostics.Count == 0 ? null : new(
+        server,
+        server.Diagnostics.GetValueOrDefault("ensemble_id"),
+        [
+            .. server.Diagnostics.Where(static pair => pair.Key.StartsWith("member.", StringComparison.Ordinal))
+                .Select(static pair => HostPort.TryParse(pair.Value, out HostPort address) ? address : (HostPort?)null).OfType<HostPort>(),
+        ],
+        ServerId: null);
+
+    /// <summary>Reads the identity and the member list in a session with this server alone, which Apache's servers allow too.</summary>
+    private static async Task<View?> ReadAsync(Invocation call, EnsembleServer server, CancellationToken cancellationToken)
+    {
+        CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
+        (options.ConnectionString, options.OperationTimeout) = (server.Address, options.ConnectTimeout);
+        await using CoordinationClient client = ClientSettings.CreateClient(options);
+        try
+        {
+            SessionInfo session = await client.ConnectAsync(cancellationToken);
+            QuorumConfiguration? list = await client.GetConfigAsync(cancellationToken);
+
+            // The first byte of a session id is the id of the server that opened it.
+            return new(
+                server, await ReadIdentityAsync(client, cancellationToken),
+                [.. list?.Members.Select(static member => member.Addresses[0].Election) ?? []], session.Id >>> 56);
+        }
+        catch (CoordinationException)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<string?> ReadIdentityAsync(CoordinationClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            string value = await client.TryGetAsync("/zookeeper", cancellationToken) is { } znode ? Encoding.UTF8.GetString(znode.Data.Span) : "";
+            return value.StartsWith(IdentityPrefix, StringComparison.Ordinal) && value.Length >= IdentityPrefix.Length + IdentityLength
+                ? value.Substring(IdentityPrefix.Length, IdentityLength)
+                : null;
+        }
+        catch (AccessDeniedException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>What one server says about its ensemble. The members are given by their election addresses.</summary>
+    private sealed record View(EnsembleServer Server, string? Identity, HostPort[] Members, long? ServerId);
+}

@@ -1,0 +1,66 @@
+using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>The checks of <c>doctor</c> for quotas, and for the subtrees that use up the memory.</summary>
+internal static class UsageChecks
+{
+    private const int Shown = 5;
+
+    /// <summary>The memory that a server counts for a znode besides its name and value.</summary>
+    private const int ZnodeOverhead = 150;
+
+    /// <summary>The servers that are known to run without <c>enforceQuota</c>, or null if there are none.</summary>
+    public static string? NotEnforcing(EnsembleStatus status) =>
+        status.Servers.Where(static server => ServerReport.Setting(server, "enforceQuota") == false).ToArray() is [_, ..] servers
+            ? string.Join(", ", servers.Select(static server => server.Address))
+            : null;
+
+    public static async Task<List<Finding>> QuotasAsync(ICoordinationClient client, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        List<StoredQuota> quotas;
+        try
+        {
+            quotas = await new QuotaStore(client).ReadAsync(cancellationToken);
+        }
+        catch (AccessDeniedException)
+        {
+            return [new(Severity.Note, "skipped", "Quotas were not checked, because this identity may not read them.", "Run the check as the superuser.")];
+        }
+
+        string? Paths(Predicate<StoredQuota> condition) =>
+            quotas.FindAll(condition) is [_, ..] found ? ZnodeOptions.Some([.. found.Select(static quota => quota.Path.Value)]) : null;
+        static bool IsNear(QuotaLimit limit) => limit.Used > 0 && limit.Used >= 0.8 * limit.Limit;
+
+        List<Finding> findings = [];
+        if (Paths(static quota => quota.IsHard) is { } hard && NotEnforcing(status) is { } servers)
+        {
+            findings.Add(new(Severity.Warning, "quota", $"Hard quotas are not enforced on {servers}: {hard}.",
+                "Set enforceQuota=true on every member."));
+        }
+
+        if (Paths(static quota => IsNear(quota.Znodes) || IsNear(quota.Bytes)) is { } full)
+        {
+            findings.Add(new(Severity.Warning, "quota", $"These subtrees use 80% of their quota or more: {full}.",
+                "See 'coordination quota list'. Delete znodes, or raise the limit."));
+        }
+
+        return findings;
+    }
+
+    /// <summary>Names the top-level subtrees that take the most memory, from up to <paramref name="limit"/> znodes.</summary>
+    public static async Task<Finding> LargestSubtreesAsync(
+        ICoordinationClient client, int limit, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        SubtreeSizes sizes = await SubtreeSizes.MeasureAsync(client, ZnodePath.Root, depth: 1, limit, progress, cancellationToken);
+        IEnumerable<string> largest = sizes.Subtrees.Skip(1).OrderByDescending(static size => size.Bytes + (ZnodeOverhead * size.Znodes))
+            .Take(Shown).Select(static size => $"{size.Path} ({Formats.Bytes(size.Bytes)} in {Formats.Count(size.Znodes, "znode")})");
+        string scope = sizes.Subtrees[0].Znodes == limit ? $" among the {Formats.Count(limit, "znode")} nearest the root"
+            : sizes.Unreadable.Count > 0 ? ", without what this identity may not read"
+            : "";
+        return new(Severity.Note, "largest-subtrees", $"The largest subtrees{scope}: {string.Join(", ", largest)}.",
+            "Look into one with 'coordination du PATH', and limit it with 'coordination quota set'.");
+    }
+}

@@ -1,0 +1,82 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>The base of the <c>quota</c> commands. Quotas are stored outside any chroot, under the subtree's full path.</summary>
+internal abstract class QuotaCommand : CliCommand
+{
+    private readonly Argument<string?> _path;
+
+    protected QuotaCommand(string name, string description, bool needsPath, params string[] examples)
+        : base(name, description, examples) =>
+        Add(_path = needsPath ? new("path") { Description = "The root of the subtree." } : ZnodeOptions.OptionalPath());
+
+    public static Command CreateGroup() => new CommandGroup(
+        "quota", "Limit the size of a subtree.", new QuotaSetCommand(), new QuotaListCommand(), new QuotaRemoveCommand());
+
+    public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        ZnodePath typed = call.ResolvePath(call.Get(_path) ?? ".");
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        ZnodePath path = call.ResolvePath((await call.Connection.GetSettingsAsync(cancellationToken)).ToServerPath(typed));
+        if (path == typed)
+        {
+            await RunAsync(call, client, path, cancellationToken);
+            return ExitCodes.Success;
+        }
+
+        CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
+        options.ConnectionString = options.ConnectionString.Split('/')[0];
+        await using CoordinationClient withoutChroot = ClientSettings.CreateClient(options);
+        await RunAsync(call, withoutChroot, path, cancellationToken);
+        return ExitCodes.Success;
+    }
+
+    protected static void Show(Invocation call, IEnumerable<StoredQuota> quotas)
+    {
+        if (call.Json)
+        {
+            call.Output.Json(new JsonArray([.. quotas.Select(static quota =>
+                new JsonObject { ["path"] = quota.Path.Value, ["znodes"] = ToJson(quota.Znodes), ["bytes"] = ToJson(quota.Bytes) })]));
+            return;
+        }
+
+        call.Output.Table(
+            ["PATH", "ZNODES", "LIMIT", "SIZE", "LIMIT"],
+            quotas.Select(static IReadOnlyList<string?> (quota) =>
+                [quota.Path.Value, .. ToCells(quota.Znodes, static count => $"{count:N0}"), .. ToCells(quota.Bytes, Formats.Bytes)]));
+    }
+
+    /// <summary>Runs the command with a client that has no chroot, and with the full path.</summary>
+    protected abstract Task RunAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken);
+
+    private static JsonObject ToJson(QuotaLimit limit) => new() { ["used"] = limit.Used, ["limit"] = limit.Limit, ["hard"] = limit.IsHard };
+
+    private static string[] ToCells(QuotaLimit limit, Func<long, string> format) =>
+        [limit.Used is { } used ? format(used) : "-", limit.Limit is { } max ? format(max) + (limit.IsHard ? "" : " (soft)") : "-"];
+}
+
+/// <summary>Shows quotas and their usage.</summary>
+internal sealed class QuotaListCommand() : QuotaCommand(
+    "list", "Show the quotas on, above and under a path, with their usage.", needsPath: false, "coordination quota list")
+{
+    protected override async Task RunAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken) =>
+        Show(call, (await new QuotaStore(client).ReadAsync(cancellationToken)).Where(quota => quota.Overlaps(path)));
+}
+
+/// <summary>Removes a quota.</summary>
+internal sealed class QuotaRemoveCommand() : QuotaCommand(
+    "rm", "Remove a quota. The znodes under it stay.", needsPath: true, "coordination quota rm /app")
+{
+    protected override async Task RunAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        var store = new QuotaStore(client);
+        StoredQuota quota = (await store.ReadAsync(cancellationToken)).Find(known => known.Path == path)
+            ?? throw new CliException(ExitCodes.NotFound, $"{path} has no quota of its own. 'coordination quota list' shows all quotas.");
+        await store.DeleteAsync(quota, cancellationToken);
+        call.Output.Result(new JsonObject { ["path"] = path.Value }, $"Removed the quota of {path}.");
+    }
+}

@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Globalization;
+using Coordination.Cli.Ensembles;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>Creates a quota, or changes its limits.</summary>
+internal sealed class QuotaSetCommand : QuotaCommand
+{
+    private readonly Option<int?> _count = ZnodeOptions.Number("--count", "The most znodes, including the root of the subtree.", 1);
+    private readonly Option<bool> _soft = ZnodeOptions.Flag("--soft", "Only log writes that exceed these limits, instead of rejecting them.");
+    private readonly Option<long?> _bytes = new("--bytes")
+    {
+        Description = "The most data in all values together, such as 500KiB or 64MiB.",
+        HelpName = "size",
+        CustomParser = static result =>
+        {
+            long? size = ParseSize(result.Tokens[0].Value);
+            if (size is null)
+                result.AddError($"--bytes needs a size such as 4096, 500KiB or 1.5GiB, but is '{result.Tokens[0].Value}'.");
+            return size;
+        },
+    };
+
+    public QuotaSetCommand()
+        : base("set", "Set the limits of a subtree.", needsPath: true, "coordination quota set /app --count 10000 --bytes 64MiB") =>
+        AddAll(_count, _bytes, _soft);
+
+    public override string Remarks => "A limit that you leave out keeps its value. Servers reject writes only with enforceQuota=true.";
+
+    protected override async Task RunAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        (long? count, long? bytes, bool isSoft) = (call.Get(_count), call.Get(_bytes), call.Get(_soft));
+        if (count is null && bytes is null)
+            throw CliException.Usage("A quota needs a limit. Pass --count, --bytes or both.");
+        await RequireSubtreeAsync(client, path, cancellationToken);
+
+        var store = new QuotaStore(client);
+        List<StoredQuota> quotas = await store.ReadAsync(cancellationToken);
+        StoredQuota? existing = quotas.Find(quota => quota.Path == path);
+        if (existing is null && quotas.Find(quota => quota.Overlaps(path)) is { } other)
+            throw new CliException(ExitCodes.Conflict, $"{other.Path} already has a quota, and quotas cannot be nested. Remove that one first.");
+
+        QuotaText limits = existing?.Limits ?? new();
+        if (count is not null)
+            (limits.Count, limits.CountHardLimit) = (isSoft ? count.Value : -1, isSoft ? null : count);
+        if (bytes is not null)
+            (limits.Bytes, limits.ByteHardLimit) = (isSoft ? bytes.Value : -1, isSoft ? null : bytes);
+        await store.WriteAsync(path, limits, existing, cancellationToken);
+
+        List<StoredQuota> result = (await store.ReadAsync(cancellationToken)).FindAll(quota => quota.Path == path);
+        Show(call, result);
+        if (result.Exists(static quota => quota.Znodes.Used > quota.Znodes.Limit || quota.Bytes.Used > quota.Bytes.Limit))
+            call.Output.Warning($"{path} is already above its quota.");
+        if (result.Exists(static quota => quota.IsHard))
+            await CheckEnforcementAsync(call, client, cancellationToken);
+    }
+
+    private static long? ParseSize(string text)
+    {
+        string number = string.Concat(text.TakeWhile(static c => !char.IsLetter(c)));
+        double scale = text[number.Length..].Trim().ToUpperInvariant() switch
+        {
+            "" or "B" => 1,
+            "K" or "KI" or "KIB" => 1 << 10,
+            "M" or "MI" or "MIB" => 1 << 20,
+            "G" or "GI" or "GIB" => 1 << 30,
+            "KB" => 1e3,
+            "MB" => 1e6,
+            "GB" => 1e9,
+            _ => 0,
+        };
+
+        // "1.000" without a unit means a thousand in many countries, so it must not be read as one byte.
+        NumberStyles style = scale > 1 ? NumberStyles.AllowDecimalPoint : NumberStyles.None;
+        return scale > 0 && double.TryParse(number.Trim(), style, CultureInfo.InvariantCulture, out double value) && value * scale < 1e15
+            ? (long)(value * scale)
+            : null;
+    }
+
+    private static async Task RequireSubtreeAsync(CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        // A quota on the root stops Apache's servers from starting.
+        if (path.IsRoot)
+            throw CliException.Usage("The root cannot have a quota. Set one on each top-level znode instead.");
+        if (path.IsAtOrBelow("/zookeeper"))
+            throw CliException.Usage($"{path} belongs to the server and cannot have a quota.");
+        if (Array.Find(path.Value.Split('/'), static name => name is QuotaStore.LimitsName or QuotaStore.UsageName) is { } reserved)
+            throw CliException.Usage($"{path} cannot have a quota, because the name {reserved} is reserved.");
+
+        try
+        {
+            await client.SyncAsync(path, cancellationToken);
+            _ = await client.ExistsAsync(path, cancellationToken) ?? throw new ZnodeNotFoundException(path);
+        }
+        catch (AccessDeniedException)
+        {
+            // The znode exists. Limiting it needs no permission to read it.
+        }
+    }
+
+    private static async Task CheckEnforcementAsync(Invocation call, CoordinationClient client, CancellationToken cancellationToken)
+    {
+        TimeSpan timeout = (await call.Connection.CreateOptionsAsync(cancellationToken)).ConnectTimeout;
+        EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeDiagnostics = true }, cancellationToken);
+        if (UsageChecks.NotEnforcing(status) is { } servers)
+            call.Output.Warning($"The quota is not enforced on {servers}. Set enforceQuota=true on every member, and restart them one at a time.");
+        else if (status.Servers.Any(static server => server.Diagnostics.Count == 0))
+            call.Output.Note("The quota is enforced only if every member has enforceQuota=true. Not all servers report that setting.");
+    }
+}

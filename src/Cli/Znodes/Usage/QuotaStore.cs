@@ -1,0 +1,122 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>One limit of a quota, with the usage that counts toward it. A missing limit or an unknown usage is null.</summary>
+internal readonly record struct QuotaLimit(long? Used, long? Limit, bool IsHard)
+{
+    /// <summary>As in the servers, a hard limit replaces the soft one.</summary>
+    public static QuotaLimit Of(long? used, long soft, long? hard) =>
+        new(used >= 0 ? used : null, hard >= 0 ? hard : soft >= 0 ? soft : null, hard >= 0);
+}
+
+/// <summary>The quota of the subtree at a path without a chroot.</summary>
+internal sealed record StoredQuota(ZnodePath Path, QuotaText Limits, int Version, QuotaText? Usage)
+{
+    public QuotaLimit Znodes => QuotaLimit.Of(Usage?.Count, Limits.Count, Limits.CountHardLimit);
+
+    public QuotaLimit Bytes => QuotaLimit.Of(Usage?.Bytes, Limits.Bytes, Limits.ByteHardLimit);
+
+    public bool IsHard => Znodes.IsHard || Bytes.IsHard;
+
+    /// <summary>Whether the quota is on the path, above it or under it.</summary>
+    public bool Overlaps(ZnodePath path) => path.IsAtOrBelow(Path) || Path.IsAtOrBelow(path);
+}
+
+/// <summary>Reads and writes quotas in the layout of Apache's <c>zkCli.sh</c>. The client must not have a chroot.</summary>
+internal sealed class QuotaStore(ICoordinationClient client)
+{
+    public const string LimitsName = "zookeeper_limits";
+    public const string UsageName = "zookeeper_stats";
+
+    private static readonly ZnodePath Root = new("/zookeeper/quota");
+
+    public async Task<List<StoredQuota>> ReadAsync(CancellationToken cancellationToken)
+    {
+        await client.SyncAsync(Root, cancellationToken);
+        Dictionary<ZnodePath, WalkedZnode> all = [];
+        await foreach (WalkedZnode znode in SubtreeWalker.WalkAsync(client, Root, new() { ReadData = true }, cancellationToken))
+            all.Add(znode.Path, znode);
+
+        return
+        [
+            .. all.Values.Where(static znode => znode is { Depth: > 1, Path.Name: LimitsName })
+                .Select(limits => new StoredQuota(
+                    new(limits.Path.Parent.Value[Root.Value.Length..]), QuotaText.Read(limits.Data.Span), limits.Stat.Version,
+                    all.GetValueOrDefault(limits.Path.Parent / UsageName) is { } usage ? QuotaText.Read(usage.Data.Span) : null))
+                .OrderBy(static quota => quota.Path, SubtreeWalker.TreeOrder),
+        ];
+    }
+
+    /// <summary>Creates or changes a quota in one transaction. New znodes get the ACL of their nearest existing ancestor.</summary>
+    public async Task WriteAsync(ZnodePath path, QuotaText limits, StoredQuota? existing, CancellationToken cancellationToken)
+    {
+        ZnodePath folder = FolderOf(path);
+        IZnodeTransaction change = client.BeginTransaction();
+        if (existing is not null)
+            change.Set(folder / LimitsName, limits.ToBytes(), existing.Version);
+        if (existing?.Usage is null)
+        {
+            Stack<ZnodePath> missing = [];
+            ZnodePath nearest = folder;
+            for (; await client.ExistsAsync(nearest, cancellationToken) is null; nearest = nearest.Parent)
+                missing.Push(nearest);
+
+            CreateOptions options = new() { Acl = await ReadAclAsync(nearest, cancellationToken) };
+            foreach (ZnodePath parent in missing)
+                change.Create(parent, default, options);
+            if (existing is null)
+                change.Create(folder / LimitsName, limits.ToBytes(), options);
+
+            // The server counts the subtree only when this znode is created, so one that an earlier quota has left is outdated.
+            if (await client.ExistsAsync(folder / UsageName, cancellationToken) is not null)
+                change.Delete(folder / UsageName);
+            change.Create(folder / UsageName, "count=0,bytes=0"u8.ToArray(), options);
+        }
+
+        await CommitAsync(change, cancellationToken);
+    }
+
+    /// <summary>Deletes a quota, and then the parents that it leaves empty.</summary>
+    public async Task DeleteAsync(StoredQuota quota, CancellationToken cancellationToken)
+    {
+        ZnodePath folder = FolderOf(quota.Path);
+        IZnodeTransaction change = client.BeginTransaction().Delete(folder / LimitsName, quota.Version);
+        await CommitAsync(quota.Usage is null ? change : change.Delete(folder / UsageName), cancellationToken);
+        try
+        {
+            for (; folder != Root; folder = folder.Parent)
+                await client.DeleteAsync(folder, cancellationToken: cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code is ErrorCode.NotEmpty or ErrorCode.NoAuth)
+        {
+            // The parent holds another quota, or is not this client's to delete. An empty one has no effect.
+        }
+    }
+
+    private static ZnodePath FolderOf(ZnodePath path) => new(Root.Value + path.Value);
+
+    private static async Task CommitAsync(IZnodeTransaction change, CancellationToken cancellationToken)
+    {
+        if (await change.CommitAsync(cancellationToken) is not { Committed: false, Error: var error })
+            return;
+
+        throw new CliException(CliException.CodeOf(error), "The quota was not changed. " + error switch
+        {
+            ErrorCode.NoAuth => $"The ACL of {Root} or of this quota under it does not allow the change.",
+            ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.BadVersion => "Another change came first. Try again.",
+            _ => $"The server answered {error}.",
+        });
+    }
+
+    private async Task<IReadOnlyList<Acl>> ReadAclAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        // Without the admin permission, password hashes read as "x". A copy of that ACL would lock those users out.
+        IReadOnlyList<Acl> acl = (await client.GetAclAsync(path, cancellationToken)).Entries;
+        return acl.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true)
+            ? throw new CliException(ExitCodes.AccessDenied, $"The quota was not changed. A new quota needs the admin permission on {path}.")
+            : acl;
+    }
+}
