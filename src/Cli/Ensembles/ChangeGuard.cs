@@ -27,7 +27,8 @@ internal static class ChangeGuard
         int spareBefore = running.Count - Majority(before);
 
         // New ports on the same host open only with the change, so they cannot be checked.
-        if (changed is not null && (!current.IsParticipant(changed.Id) || current.Find(changed.Id)!.Addresses[0].Host != changed.Addresses[0].Host))
+        if (changed is not null
+            && (!current.IsParticipant(changed.Id) || current.Find(changed.Id)!.Addresses[0].Host != changed.Addresses[0].Host))
         {
             string? problem = await ExamineAsync(changed, before, status, cancellationToken);
             if (problem is not null && !current.IsParticipant(changed.Id))

@@ -27,7 +27,8 @@ internal static class UsageChecks
         }
         catch (AccessDeniedException)
         {
-            return [new(Severity.Note, "skipped", "Quotas were not checked, because this identity may not read them.", "Run the check as the superuser.")];
+            return [new(Severity.Note, "skipped", "Quotas were not checked, because this identity may not read them.",
+                "Run the check as the superuser.")];
         }
 
         string? Paths(Predicate<StoredQuota> condition) =>

@@ -9,10 +9,12 @@ namespace Coordination.Cli.Znodes;
 internal sealed class DiskUsageCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();
-    private readonly Option<int?> _depth = ZnodeOptions.Number("--depth", "The number of levels to list under the path. The default is 1.", 0, "-d");
+    private readonly Option<int?> _depth =
+        ZnodeOptions.Number("--depth", "The number of levels to list under the path. The default is 1.", 0, "-d");
 
     public DiskUsageCommand()
-        : base("du", "Show the size of each subtree, largest first.", "coordination du", "coordination du /app --depth 2") => AddAll(_path, _depth);
+        : base("du", "Show the size of each subtree, largest first.", "coordination du", "coordination du /app --depth 2") =>
+            AddAll(_path, _depth);
 
     public override string Remarks => "The size is that of the values, as a quota counts it. The command sends one request for each znode.";
 

@@ -107,7 +107,7 @@ internal sealed class QuotaSetCommand : QuotaCommand
         TimeSpan timeout = (await call.Connection.CreateOptionsAsync(cancellationToken)).ConnectTimeout;
         EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeDiagnostics = true }, cancellationToken);
         if (UsageChecks.NotEnforcing(status) is { } servers)
-            call.Output.Warning($"The quota is not enforced on {servers}. Set enforceQuota=true on every member, and restart them one at a time.");
+            call.Output.Warning($"The quota is not enforced on {servers}. Set enforceQuota=true on every member, and restart each.");
         else if (status.Servers.Any(static server => server.Diagnostics.Count == 0))
             call.Output.Note("The quota is enforced only if every member has enforceQuota=true. Not all servers report that setting.");
     }

@@ -27,9 +27,8 @@ internal static class DiagCommand
             .Where(problem => !status.IsServing || status.IsReadOnly || now - problem.LoggedAt < RecentMilliseconds).Index())
         {
             string level = problem.Level == LogLevel.Warning ? "warning" : "error";
-            yield return (
-                $"log.{index}",
-                string.Create(CultureInfo.InvariantCulture, $"{level}\t{problem.EventId}\t{Math.Max(0, now - problem.LoggedAt)}\t{problem.Text}"));
+            long age = Math.Max(0, now - problem.LoggedAt);
+            yield return ($"log.{index}", string.Create(CultureInfo.InvariantCulture, $"{level}\t{problem.EventId}\t{age}\t{problem.Text}"));
         }
     }
 
