@@ -84,7 +84,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
             "acl set /new world:anyone:cdrwa", "export /in-log", "export /new --output new.json", "rm --recursive --yes /new",
             "import new.json", "rm /new", "shell --file script.txt", "locks", "leaders", "services", "status",
             "restore . --subtree /in-log/multi --into /in-log/binary");
-        await RunAsync("du /in-log", "quota set /in-log --count 100 --bytes 1MiB", "quota list", "quota rm /in-log");
+        await RunAsync("du /in-log", "create /sized", "quota set /sized --count 100 --bytes 1MiB", "quota list", "quota rm /sized");
         _tool.WithInput("password");
         await RunAsync("acl digest ann");
         await RunAsync(ExitCodes.NotFound, "get /missing");
