@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests;
 
-/// <summary>A command that runs in process.</summary>
+/// <summary>A command that runs in process, or in <see cref="ToolProgram.Published"/> if that is set and it needs no terminal.</summary>
 internal sealed class RunningCommand : IAsyncDisposable
 {
     private readonly Capture _output = new();
@@ -25,7 +25,9 @@ internal sealed class RunningCommand : IAsyncDisposable
             IsOutputTerminal = isTerminal,
             IsErrorTerminal = isTerminal,
         };
-        _run = Task.Run(() => Tool.RunAsync(arguments, terminal, _interrupt.Token));
+        _run = ToolProgram.Published is null || isTerminal
+            ? Task.Run(() => Tool.RunAsync(arguments, terminal, _interrupt.Token))
+            : ToolProgram.RunAsync(arguments, terminal, _interrupt.Token);
     }
 
     /// <summary>The standard output so far.</summary>

@@ -40,6 +40,9 @@ public enum Peer
 
     /// <summary>The Redis server.</summary>
     Redis,
+
+    /// <summary>The Z shell.</summary>
+    Zsh,
 }
 
 /// <summary>Locates the external programs. <c>eng/install-peers.sh</c> installs them all.</summary>
@@ -154,6 +157,7 @@ public static class Peers
         Peer.Wine => Missing(Wine, WineServer),
         Peer.Kerberos => Missing(KerberosKdc, KerberosDatabaseTool, KerberosAdminTool),
         Peer.Prometheus => Missing(Prometheus, Promtool),
+        Peer.Zsh => Missing("/usr/bin/zsh"),
         Peer.Redis => Missing(RedisServer),
         Peer.Namespaces => Missing(IpTool, BridgeTool) ?? (Environment.IsPrivilegedProcess ? null : "root"),
         _ => throw new ArgumentOutOfRangeException(nameof(peer)),

@@ -66,6 +66,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunAsync(ExitCodes.DataRefused, "verify snapshot.1");
         await RunAsync(
             "context add prod --from secure/context.json", "context use prod", "context list", "context show prod", "context rm prod");
+        await RunAsync("completion bash");
         await RunUntilAsync("serve --port 0", "\"listening\"");
     }
 

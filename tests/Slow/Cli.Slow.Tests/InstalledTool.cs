@@ -1,3 +1,4 @@
+using Coordination.Cli.Tests;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests;
@@ -12,7 +13,7 @@ internal sealed class InstalledTool : IAsyncDisposable
 
     public Dictionary<string, string?> Variables { get; } = [];
 
-    private string Program => PathOf("tools/coordination");
+    private string Program => ToolProgram.Published ?? PathOf("tools/coordination");
 
     private ProcessOptions Options => new() { WorkingDirectory = _directory.Path, Environment = Variables, Timeout = Hang.Limit };
 
@@ -20,6 +21,9 @@ internal sealed class InstalledTool : IAsyncDisposable
 
     public async Task InstallAsync()
     {
+        if (ToolProgram.Published is not null)
+            return;
+
         var output = new DirectoryInfo(AppContext.BaseDirectory);
         string project = Path.GetFullPath("../../../../../../src/Cli", output.FullName);
         await ProcessRunner.CheckAsync(

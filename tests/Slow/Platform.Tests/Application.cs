@@ -11,6 +11,8 @@ public sealed record Application(string Name)
 
     public static Application LiveBoard { get; } = new("LiveBoard");
 
+    public static Application Tool { get; } = new("Coordination.Cli");
+
     public string AssemblyPath => BuildValue(Name);
 
     /// <summary>Reads a value that the project file has recorded in this assembly.</summary>

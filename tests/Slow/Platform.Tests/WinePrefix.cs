@@ -41,6 +41,7 @@ public sealed class WinePrefix : IAsyncDisposable
         InstallRuntime();
         Install(Application.Probe);
         Install(Application.LiveBoard);
+        Install(Application.Tool);
 
         // Disabling mscoree keeps Wine from offering to download Mono. The applications need mscoree, so only this step disables it.
         ProcessOptions setup = new()

@@ -13,7 +13,7 @@ public sealed class ToolProcessTests
         if pid == 0:
             # A test run in the background passes on an ignored SIGINT, for which .NET installs no handler.
             signal.signal(signal.SIGINT, signal.SIG_DFL)
-            os.execvp("dotnet", ["dotnet", sys.argv[1], "shell"])
+            os.execv(sys.argv[1], [sys.argv[1], "shell"])
         steps = [
             ("/> ", "cd /m\t\r"), ("/my app> ", "get g\t\r"), ("\\x1b[31mred", ""), ("app> ", "\x1b[A\r"), ("\\x1b[31mred", ""),
             ("app> ", "watch .\r"), ("Watching", "\x03"), ("app> ", "rm -r .\r"), ("[y/N]", "n\r"), ("Declined", ""),
@@ -30,7 +30,7 @@ public sealed class ToolProcessTests
         sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
         """;
 
-    private static readonly string Program = typeof(Tool).Assembly.Location;
+    private static readonly string Program = ToolProgram.Executable;
 
     [Fact]
     public async Task The_shell_completes_recalls_and_survives_Ctrl_C_on_a_terminal()
@@ -50,7 +50,7 @@ public sealed class ToolProcessTests
     public async Task A_watch_exits_without_an_error_when_its_output_is_closed()
     {
         await using TestTool tool = await TestTool.StartAsync();
-        const string Script = "dotnet \"$0\" watch /zookeeper --initial | head -1; exit ${PIPESTATUS[0]}";
+        const string Script = "\"$0\" watch /zookeeper --initial | head -1; exit ${PIPESTATUS[0]}";
 
         ProcessResult result = await ProcessRunner.RunAsync("bash", ["-c", Script, Program], OptionsOf(tool));
 
@@ -62,7 +62,7 @@ public sealed class ToolProcessTests
     public async Task A_signal_ends_a_piped_shell_and_closes_its_session()
     {
         await using TestTool tool = await TestTool.StartAsync();
-        await using RunningProcess shell = RunningProcess.Start("dotnet", [Program, "shell"], OptionsOf(tool));
+        await using RunningProcess shell = RunningProcess.Start(Program, ["shell"], OptionsOf(tool));
         await shell.WriteInputAsync("create -e /mine\nwatch /mine\n");
         await shell.WaitForTextAsync("Watching", Hang.Limit);
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Cli.Tests;
 using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Server;
@@ -18,8 +19,6 @@ public sealed class LockProcessTests : IAsyncLifetime
         echo "ids $$ $! $orphan"
         wait
         """;
-
-    private static readonly string Tool = Path.Combine(AppContext.BaseDirectory, "Coordination.Cli.dll");
 
     private readonly TempDirectory _directory = new();
     private EmbeddedServer _server = null!;
@@ -69,6 +68,18 @@ public sealed class LockProcessTests : IAsyncLifetime
         Assert.Equal(42, tool.ExitCode);
         Assert.StartsWith(
             "warning: /locks does not exist, so no application is using the lock 'job' at /locks/job.", tool.Error, StringComparison.Ordinal);
+        Assert.Contains("--server HOST:PORT/shop", tool.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Missing_base_path_is_not_reported_if_no_chroot_has_one()
+    {
+        await _client.CreateAsync("/shop");
+
+        await using RunningProcess tool = Start("exit 42");
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
+
+        Assert.Equal((42, ""), (tool.ExitCode, tool.Error));
     }
 
     [Fact]
@@ -142,9 +153,9 @@ public sealed class LockProcessTests : IAsyncLifetime
     {
         LinuxOnly.Require();
         return RunningProcess.Start(
-            "dotnet",
+            ToolProgram.Executable,
             [
-                Tool, "lock", "job", "--server", server ?? _server.ConnectionString, "--connect-timeout", "60s",
+                "lock", "job", "--server", server ?? _server.ConnectionString, "--connect-timeout", "60s",
                 "--", "sh", "-c", script, "sh", .. arguments ?? [],
             ],
             new() { WorkingDirectory = _directory.Path, Environment = new Dictionary<string, string?> { ["HOME"] = _directory.Path } });

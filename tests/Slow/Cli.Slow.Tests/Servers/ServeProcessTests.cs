@@ -1,3 +1,4 @@
+using Coordination.Cli.Tests;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
@@ -9,8 +10,7 @@ public sealed class ServeProcessTests
     {
         using var directory = new TempDirectory();
         await using RunningProcess server = RunningProcess.Start(
-            "dotnet", [Path.Combine(AppContext.BaseDirectory, "Coordination.Cli.dll"), "serve", "--port", "0"],
-            new() { WorkingDirectory = directory.Path });
+            ToolProgram.Executable, ["serve", "--port", "0"], new() { WorkingDirectory = directory.Path });
         await server.WaitForTextAsync("The development server is ready", TimeSpan.FromMinutes(2), TestContext.Current.CancellationToken);
 
         Assert.True(await server.StopAsync(TimeSpan.FromMinutes(2)));
