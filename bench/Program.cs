@@ -76,6 +76,7 @@ root.Add(FootprintCommands.Start(args));
 root.Add(ScrapeCommand.Create(args));
 root.Add(DashboardCommand.Create());
 root.Add(BackupCommand.Create(args));
+root.Add(ToolCommand.Create());
 root.Add(DriveCommand.Create());
 root.Add(SnapshotCommand.Create());
 return await root.Parse(args).InvokeAsync();

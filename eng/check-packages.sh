@@ -8,8 +8,8 @@ output=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$output"' EXIT
 
-# The README's command, with another folder.
-dotnet pack --output "$output" --verbosity quiet
+# The README's command, with another folder and without the time to precompile the tool.
+dotnet pack -p:ToolCode=Portable --output "$output" --verbosity quiet
 
 failures=0
 complain() {

@@ -16,7 +16,7 @@ packages=(
     krb5-kdc krb5-admin-server libgssapi-krb5-2
     prometheus
     redis-server postgresql
-    chromium
+    chromium zsh
     wine wine64
 )
 

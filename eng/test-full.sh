@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every test, with higher counts than the gate and against the Native AOT server. It needs Debian 12 and root.
+# Runs every test, with higher counts than the gate and against the Native AOT server and tool. It needs Debian 12 and root.
 #
 #   eng/test-full.sh                              all parts
 #   eng/test-full.sh Browser Platform.Tests       some parts: "fast", or a test project's folder in tests/Slow
@@ -20,12 +20,20 @@ done
 source eng/test-steps.sh
 export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
 
+# Installs the package that a release builds. Its own NuGet cache keeps an earlier package of the same version out.
+install_native_tool() {
+    rm -rf artifacts/tool
+    Analyze=false dotnet pack src/Cli -p:ToolCode=Native --artifacts-path artifacts/packing --output artifacts/tool/feed &&
+        NUGET_PACKAGES=$PWD/artifacts/tool/cache dotnet tool install Coordination.Cli --tool-path artifacts/tool --source artifacts/tool/feed
+}
+
 prepare_slow_suite() {
     local runtime
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
     eng/install-peers.sh && eng/install-helm.sh && eng/build-release.sh && eng/build-release.sh 0.1.1 &&
         dotnet build tests/Slow/Slow.sln &&
-        Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
+        Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server &&
+        install_native_tool
 }
 
 if [ "$*" != fast ]; then
@@ -38,6 +46,9 @@ fi
 for part in "$@"; do
     if [ "$part" = fast ]; then
         step fast run_tests
+    elif [ "$part" = Cli.Slow.Tests ]; then
+        COORDINATION_TOOL_PROGRAM=$PWD/artifacts/tool/coordination step "$part" run_tests --no-build --project "tests/Slow/$part"
+        COORDINATION_TOOL_PROGRAM=$PWD/artifacts/tool/coordination step "Cli.Tests, native" run_tests --no-build --project tests/Cli.Tests
     else
         step "$part" run_tests --no-build --project "tests/Slow/$part"
     fi

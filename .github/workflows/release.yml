@@ -29,7 +29,9 @@ jobs:
       - run: eng/audit.sh
       - name: Build the packages and the server
         run: |
-          dotnet pack --output artifacts/assets
+          dotnet pack -p:ToolCode=Native --output artifacts/assets
+          dotnet tool install Coordination.Cli --tool-path artifacts/tool --source artifacts/assets
+          artifacts/tool/coordination --version
           dotnet publish src/Server --runtime linux-x64 --artifacts-path artifacts/publishing --output artifacts/server
           artifacts/server/Coordination.Server --version
           tar -czf "artifacts/assets/coordination-server-${GITHUB_REF_NAME#v}-linux-x64.tar.gz" LICENSE -C artifacts/server Coordination.Server

@@ -2,14 +2,13 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Coordination.Cli.Ensembles;
 
 /// <summary>Moves leadership to another member, through the AdminServer.</summary>
-internal sealed class TransferCommand : CliCommand
+internal sealed partial class TransferCommand : CliCommand
 {
-    private static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
-
     // The server ends a transfer after syncLimit. This limit only covers a server that stops answering.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
@@ -84,7 +83,7 @@ internal sealed class TransferCommand : CliCommand
             using var request = new HttpRequestMessage(method, new Uri(url, $"commands/{command}"));
             using HttpResponseMessage response = await http.SendAsync(request, deadline.Token);
             status = response.StatusCode;
-            return new(url, status, await response.Content.ReadFromJsonAsync<Reply>(SnakeCase, deadline.Token), null);
+            return new(url, status, await response.Content.ReadFromJsonAsync(ReplyJson.Default.Reply, deadline.Token), null);
         }
         catch (Exception e) when (e is HttpRequestException or JsonException or OperationCanceledException
             && !cancellationToken.IsCancellationRequested)
@@ -119,4 +118,8 @@ internal sealed class TransferCommand : CliCommand
     /// <summary>The fields of <c>zabstate</c>, <c>leader</c> and <c>transfer_leadership</c> that the command reads.</summary>
     private sealed record Reply(
         string? Error, long? Myid, bool IsLeader, bool Voting, string? Zabstate, string? LeaderIp, long? LeaderId, long? PreviousLeaderId);
+
+    [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
+    [JsonSerializable(typeof(Reply))]
+    private sealed partial class ReplyJson : JsonSerializerContext;
 }

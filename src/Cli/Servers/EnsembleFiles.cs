@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Servers;
@@ -16,8 +15,6 @@ internal static class EnsembleFiles
 
     private const string Administrator = "CN=admin";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
     /// <summary>Writes all files or none, and replaces nothing.</summary>
     /// <returns>When the certificates expire.</returns>
@@ -89,7 +86,7 @@ internal static class EnsembleFiles
     private static string SettingsOf(EnsemblePlan plan, string folder)
     {
         var tls = new { Enabled = true, AuthoritiesFile = Path.Combine(folder, "ca.pem"), CertificateFile = Path.Combine(folder, "app.pem") };
-        return JsonSerializer.Serialize(new { Coordination = new { plan.ConnectionString, Tls = tls } }, Indented) + "\n";
+        return JsonText.Format(new { Coordination = new { plan.ConnectionString, Tls = tls } }, isIndented: true, keepsNames: true) + "\n";
     }
 
     private static string ConfigurationOf(PlannedMember member, EnsemblePlan plan)

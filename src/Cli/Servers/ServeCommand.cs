@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net;
-using System.Text.Json;
 using Coordination.Server;
 using Coordination.Server.Commands;
 using Coordination.Server.Diagnostics;
@@ -96,7 +95,7 @@ internal sealed class ServeCommand : CliCommand
             ? $"{IPAddress.Loopback}:{endpoint.Port}"
             : endpoint.ToString();
 
-    private static string Listening(ServerHost server, CoordinationServerOptions options) => JsonSerializer.Serialize(
+    private static string Listening(ServerHost server, CoordinationServerOptions options) => JsonText.Format(
         new
         {
             Kind = "listening",
@@ -106,8 +105,7 @@ internal sealed class ServeCommand : CliCommand
             AdminPort = server.Http?.AdminEndpoint?.Port,
             DataDirectory = Path.GetFullPath(options.DataDirectory),
             ProcessId = Environment.ProcessId,
-        },
-        JsonSerializerOptions.Web);
+        });
 
     private static string Welcome(ServerHost server, CoordinationServerOptions options)
     {

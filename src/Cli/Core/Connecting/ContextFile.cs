@@ -1,4 +1,3 @@
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -7,16 +6,6 @@ namespace Coordination.Cli;
 /// <summary>Reads and writes a <see cref="ConnectionContext"/> as a JSON file, which <c>--context PATH</c> can name.</summary>
 internal static class ContextFile
 {
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-        ReadCommentHandling = JsonCommentHandling.Skip,
-        AllowTrailingCommas = true,
-    };
-
     /// <summary>Reads a context and makes its file paths absolute.</summary>
     public static async Task<ConnectionContext> ReadAsync(Terminal terminal, string path, CancellationToken cancellationToken)
     {
@@ -27,7 +16,7 @@ internal static class ContextFile
         try
         {
             string directory = Path.GetDirectoryName(terminal.ResolveFile(path))!;
-            return document.Deserialize<ConnectionContext>(Options)!
+            return document.Deserialize(ContextJson.Default.ConnectionContext)!
                 .WithFiles(file => terminal.ResolveFile(file.StartsWith('~') ? file : Path.Combine(directory, file)));
         }
         catch (JsonException e)
@@ -38,8 +27,18 @@ internal static class ContextFile
     }
 
     /// <summary>Returns the content of a context file.</summary>
-    public static string Format(ConnectionContext context) => JsonSerializer.Serialize(context, Options) + "\n";
+    public static string Format(ConnectionContext context) =>
+        JsonText.Format(JsonSerializer.SerializeToElement(context, ContextJson.Default.ConnectionContext), isIndented: true) + "\n";
 
     /// <summary>Writes or replaces a context file that only its owner can read.</summary>
     public static void Write(string path, ConnectionContext context) => PrivateFile.Write(path, Format(context));
 }
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    ReadCommentHandling = JsonCommentHandling.Skip,
+    AllowTrailingCommas = true)]
+[JsonSerializable(typeof(ConnectionContext))]
+internal sealed partial class ContextJson : JsonSerializerContext;

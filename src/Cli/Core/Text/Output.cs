@@ -1,7 +1,4 @@
 using System.Text;
-using System.Text.Encodings.Web;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -13,14 +10,6 @@ namespace Coordination.Cli;
 /// </summary>
 internal sealed class Output(Terminal terminal, bool isJson)
 {
-    private static readonly JsonSerializerOptions OneLine = new(JsonSerializerDefaults.Web)
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
-
-    private static readonly JsonSerializerOptions Indented = new(OneLine) { WriteIndented = true };
-
     private readonly Lock _gate = new();
     private int _statusWidth;
 
@@ -46,10 +35,10 @@ internal sealed class Output(Terminal terminal, bool isJson)
     }
 
     /// <summary>Writes a JSON document with camel-case names. Anonymous types and records work.</summary>
-    public void Json(object? value) => Write(Serialize(value, Indented));
+    public void Json(object? value) => Write(Serialize(value, isIndented: true));
 
     /// <summary>Writes JSON on one line, for a command that streams events.</summary>
-    public void JsonLine(object? value) => Write(Serialize(value, OneLine));
+    public void JsonLine(object? value) => Write(Serialize(value));
 
     /// <summary>Writes a stored value alone: the exact bytes into a pipe or file, and safe text with a final line break on a terminal.</summary>
     public void Value(ReadOnlySpan<byte> value)
@@ -126,15 +115,15 @@ internal sealed class Output(Terminal terminal, bool isJson)
 
     /// <summary>Writes a remark that is not part of the result to standard error.</summary>
     public void Note(string message) =>
-        WriteError(isJson ? Serialize(new { Note = message }, OneLine) : SafeText.Line(message) + Environment.NewLine);
+        WriteError(isJson ? Serialize(new { Note = message }) : SafeText.Line(message) + Environment.NewLine);
 
     /// <summary>Writes a warning to standard error.</summary>
     public void Warning(string message) =>
-        WriteError(isJson ? Serialize(new { Warning = message }, OneLine) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
+        WriteError(isJson ? Serialize(new { Warning = message }) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
 
     /// <summary>Writes an error to standard error. Commands usually throw <see cref="CliException"/> instead.</summary>
     public void Error(int exitCode, string message) => WriteError(
-        isJson ? Serialize(new { Error = message, ExitCode = exitCode }, OneLine) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
+        isJson ? Serialize(new { Error = message, ExitCode = exitCode }) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
 
     /// <summary>Writes a question to standard error, without a line break.</summary>
     public void Prompt(string question) => WriteError(SafeText.Block(question));
@@ -147,12 +136,12 @@ internal sealed class Output(Terminal terminal, bool isJson)
         new(terminal.IsErrorTerminal ? Status : null, SafeText.Line(activity), inBytes) { Total = total };
 
     /// <summary>Returns JSON on one line, without a line break.</summary>
-    public static string ToJsonLine(object? value) => Serialize(value, OneLine).TrimEnd('\r', '\n');
+    public static string ToJsonLine(object? value) => Serialize(value).TrimEnd('\r', '\n');
 
-    private static string Serialize(object? value, JsonSerializerOptions options)
+    private static string Serialize(object? value, bool isIndented = false)
     {
         // The encoder escapes control characters, but not those that reorder text.
-        string json = JsonSerializer.Serialize(value, options);
+        string json = JsonText.Format(value, isIndented);
         if (json.AsSpan().ContainsAnyInRange('\u2028', '\u2069'))
             json = string.Concat(json.Select(static c => c > '\xff' && SafeText.IsUnsafe(c) ? $@"\u{(int)c:x4}" : c.ToString()));
         return json + Environment.NewLine;

@@ -1,0 +1,74 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+
+namespace Coordination.Bench;
+
+/// <summary>Times <c>coordination get</c> beside <c>etcdctl get</c>, each as a whole process against its own server on loopback.</summary>
+internal static class ToolCommand
+{
+    private const double Target = 3;
+
+    public static Command Create()
+    {
+        var programs = new Argument<string[]>("programs")
+        {
+            Description = "Builds of the tool. The first one runs the server, and may take at most three times as long as etcdctl.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var runs = new Option<int>("--runs") { Description = "Number of runs per program.", DefaultValueFactory = _ => 21 };
+        var command = new Command("tool", "Compare the time of 'coordination get' with that of 'etcdctl get'.") { programs, runs };
+        command.SetAction(arguments => Run([.. arguments.GetValue(programs)!.Select(Path.GetFullPath)], Math.Max(1, arguments.GetValue(runs))));
+        return command;
+    }
+
+    private static int Run(string[] programs, int runs)
+    {
+        string directory = Directory.CreateTempSubdirectory("coordination-bench-tool-").FullName;
+        using ServerProcess server = ServerProcess.Start(
+            KnownServers.OurName, directory, port => new(programs[0], ["serve", "--port", $"{port}"]) { WorkingDirectory = directory });
+        using ServerProcess etcd = StartEtcd();
+        string[] ours = ["--server", server.EndPoint.ToString()], theirs = ["--endpoints", etcd.EndPoint.ToString()];
+        Time([programs[0], "create", "/greeting", "hello", .. ours], "/greeting");
+        Time(["etcdctl", "put", "/greeting", "hello", "--dial-timeout=30s", "--command-timeout=30s", .. theirs], "OK");
+
+        string[][] commands =
+        [
+            ["etcdctl", "get", "/greeting", .. theirs],
+            .. programs.Select(string[] (program) => [program, "get", "/greeting", .. ours]),
+        ];
+
+        // The programs take turns, so that a change in the machine's load affects them all. The first round warms the file cache.
+        double[][] rounds = [.. Enumerable.Range(0, runs + 1).Select(_ => commands.Select(static c => Time(c, "hello")).ToArray())];
+        double[] medians = [.. commands.Select((_, i) => rounds.Skip(1).Select(round => round[i]).Order().ElementAt(runs / 2))];
+        var table = new Table("Reading one value", "Program", "Median, ms", "Ratio");
+        for (int i = 0; i < commands.Length; i++)
+            table.Add(commands[i][0], Table.Number(medians[i]), Table.Ratio(medians[i] / medians[0]));
+        table.Show();
+        return medians[1] <= Target * medians[0] ? 0 : 1;
+    }
+
+    private static ServerProcess StartEtcd()
+    {
+        string directory = Directory.CreateTempSubdirectory("coordination-bench-etcd-").FullName;
+        string peer = $"http://127.0.0.1:{ServerProcess.FreePort()}";
+        return ServerProcess.Launch("etcd", directory, ServerProcess.FreePort(), port => new(
+            "etcd",
+            [
+                $"--data-dir={directory}/data", $"--listen-client-urls=http://127.0.0.1:{port}", $"--advertise-client-urls=http://127.0.0.1:{port}",
+                $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}",
+            ]));
+    }
+
+    private static double Time(string[] command, string expected)
+    {
+        long started = Stopwatch.GetTimestamp();
+        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true })!;
+        string output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return process.ExitCode == 0 && output.Contains(expected, StringComparison.Ordinal)
+            ? Stopwatch.GetElapsedTime(started).TotalMilliseconds
+            : throw new InvalidOperationException($"{string.Join(' ', command)} failed with exit code {process.ExitCode}: {output}");
+    }
+}
