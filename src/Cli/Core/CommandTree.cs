@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using Coordination.Cli.Backups;
 using Coordination.Cli.Contexts;
 using Coordination.Cli.Ensembles;
@@ -22,12 +21,7 @@ internal sealed class CommandTree
 
     public CommandTree()
     {
-        Command[] commands =
-        [
-            .. ServerCommands.All(), .. ZnodeCommands.All(), .. ShellCommands.All(), .. SettingCommands.All(), .. RecipeCommands.All(),
-            .. EnsembleCommands.All(), .. BackupCommands.All(), .. UiCommands.All(), .. ContextCommands.All(),
-        ];
-        foreach (Command command in commands)
+        foreach (Command command in Families.SelectMany(static family => family.Commands))
             Root.Add(command);
         foreach (Option option in Connection.All)
             Root.Add(option);
@@ -40,6 +34,16 @@ internal sealed class CommandTree
 
     /// <summary>The root. A <see cref="RootCommand"/> would take its name from the assembly.</summary>
     public Command Root { get; } = new("coordination", "Run, inspect and back up Coordination and Apache ZooKeeper servers.");
+
+    /// <summary>The top-level commands, in the groups and the order in which the help lists them.</summary>
+    public IReadOnlyList<(string Title, Command[] Commands)> Families { get; } =
+    [
+        ("Znodes", [.. ZnodeCommands.All()]),
+        ("Configuration and recipes", [.. SettingCommands.All(), .. RecipeCommands.All()]),
+        ("Servers", [.. ServerCommands.All()]),
+        ("Ensembles and backups", [.. EnsembleCommands.All(), .. BackupCommands.All()]),
+        ("Tools", [.. ShellCommands.All(), .. UiCommands.All(), .. ContextCommands.All()]),
+    ];
 
     /// <summary>The options that choose the connection.</summary>
     public ConnectionOptions Connection { get; } = new();
@@ -69,13 +73,10 @@ internal sealed class CommandTree
     {
         Command command = parsed.CommandResult.Command;
         string name = Help.FullName(command);
-        string? problem = UnknownOption(parsed) is { } option
-            ? $"Unknown option {option}. Put '--' before a value that starts with '-'."
-            : command is not CliCommand && parsed.UnmatchedTokens is [var first, ..] ? $"Unknown command '{first}'.{Suggestion(command, first)}"
+        string? problem = Typos.Describe(Root, parsed)
+            ?? (parsed.UnmatchedTokens.Count > 0 ? "There are too many arguments. Quote a path or value that contains spaces."
             : parsed.Errors.Count > 0 ? string.Join(' ', parsed.Errors.Select(static error => error.Message).Distinct())
-            : null;
-        if (parsed.UnmatchedTokens.Count > 0 && command is CliCommand && UnknownOption(parsed) is null)
-            problem = "There are too many arguments. Quote a path or value that contains spaces.";
+            : null);
         if (HasApacheFlagS(parsed))
             problem = "-s means --server, and needs a host. For the -s of Apache's shell, use 'create --sequential' or 'stat'.";
         if (problem is not null || command is not CliCommand found)
@@ -98,22 +99,6 @@ internal sealed class CommandTree
         parsed.Tokens.SkipWhile(static token => token is not { Type: TokenType.Option, Value: "-s" }).Take(2).ToArray()
             is [_] or [_, { Value: ['/' or '-', ..] }];
 
-    // Users bring the command names of Apache's shell and of other tools.
-    private static string Suggestion(Command group, string name) => (group.Name, name.ToUpperInvariant()) switch
-    {
-        ("coordination" or "config" or "context", "DELETE" or "DEL" or "REMOVE") => "rm",
-        ("coordination", "DELETEALL" or "RMR") => "rm --recursive",
-        ("coordination", "GETACL") => "acl",
-        ("coordination", "SETACL") => "acl set",
-        ("coordination", "ADDWATCH") => "watch",
-        ("coordination", "RECONFIG") => "members",
-        ("coordination", "LIST" or "LS2") => "ls",
-        ("coordination", "PUT") => "set --create",
-        ("coordination", "MKDIR") => "create",
-        ("coordination", "CAT") or ("config", "LIST" or "LS" or "SHOW") => "get",
-        _ => null,
-    } is { } known ? $" Use '{Help.FullName(group)} {known}'." : "";
-
     // Splits -ry into -r and -y if every letter is a flag of the command.
     private static string[] Unbundle(string argument, Command command) =>
         argument is ['-', not '-', _, ..] && argument.Length <= 5
@@ -123,18 +108,4 @@ internal sealed class CommandTree
             : [argument];
 
     private static bool IsDefinition(string argument) => argument.StartsWith("-D", StringComparison.Ordinal);
-
-    // The parser accepts a mistyped option as a value. Only the name is returned, because a secret may follow it.
-    private static string? UnknownOption(ParseResult parsed)
-    {
-        var literal =
-            new HashSet<Token>(parsed.Tokens.SkipWhile(static t => t.Type != TokenType.DoubleDash), ReferenceEqualityComparer.Instance);
-        return parsed.CommandResult.Children.OfType<ArgumentResult>()
-            .SelectMany(static argument => argument.Tokens)
-            .Where(token => !literal.Contains(token))
-            .Select(static token => token.Value)
-            .Concat(parsed.UnmatchedTokens.Where(value => !literal.Any(token => token.Value == value)))
-            .FirstOrDefault(static value => value is ['-', _, ..] && !double.TryParse(value, CultureInfo.InvariantCulture, out _))
-            ?.Split('=')[0];
-    }
 }

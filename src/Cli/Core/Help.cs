@@ -22,6 +22,12 @@ internal static class Help
         parsed.InvocationConfiguration.Output = text;
         new HelpAction().Invoke(parsed);
         List<string> lines = [.. text.ToString().TrimEnd().ReplaceLineEndings("\n").Split('\n'), ""];
+        if (command == tree.Root)
+        {
+            lines = lines[..lines.IndexOf("Commands:")];
+            lines.InsertRange(lines.IndexOf("Options:"), ListCommands(tree, static _ => true));
+        }
+
         if (command is CliCommand { Remarks: { } remarks })
             lines.AddRange([.. remarks.ReplaceLineEndings("\n").Split('\n'), ""]);
         if (connects && !showsAll)
@@ -31,6 +37,11 @@ internal static class Help
         output.Lines(lines);
         return ExitCodes.Success;
     }
+
+    /// <summary>Lists top-level commands by family. An empty line follows each family.</summary>
+    public static IEnumerable<string> ListCommands(CommandTree tree, Func<string, bool> isListed) => tree.Families.SelectMany(family =>
+        family.Commands.Where(command => isListed(command.Name)).Select(static command => $"  {command.Name,-12}{command.Description}")
+            .Prepend($"{family.Title}:").Append(""));
 
     public static int ShowVersion(Output output)
     {

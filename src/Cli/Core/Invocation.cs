@@ -7,6 +7,9 @@ namespace Coordination.Cli;
 /// <summary>One run of a command: its arguments, streams, environment and connection. Commands never use <see cref="Console"/>.</summary>
 internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output output, Connection connection)
 {
+    /// <summary>The deepest path that a command accepts. Creating the parents of a path takes time and memory quadratic in its depth.</summary>
+    public const int MaxPathDepth = 1000;
+
     public ParseResult Parsed => parsed;
 
     /// <summary>The raw streams, the environment variables and the working directory.</summary>
@@ -53,6 +56,9 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
             else if (name == ".." && names.Count > 0)
                 names.RemoveAt(names.Count - 1);
         }
+
+        if (names.Count > MaxPathDepth)
+            throw CliException.Usage($"The path is deeper than the limit of {MaxPathDepth:N0} levels.");
 
         string path = "/" + string.Join('/', names);
         return ZnodePath.Violation(path) is { } reason

@@ -5,6 +5,8 @@ namespace Coordination.Cli;
 /// <summary>The streams and environment of a run. Tests supply their own, so that commands run in process and in parallel.</summary>
 internal class Terminal
 {
+    private const int MaxAnswerLength = 64 * 1024;
+
     public required Stream Input { get; init; }
 
     public required Stream Output { get; init; }
@@ -77,6 +79,8 @@ internal class Terminal
             if (next[0] == '\n')
                 return Encoding.UTF8.GetString([.. line]).TrimEnd('\r');
             line.Add(next[0]);
+            if (line.Count > MaxAnswerLength)
+                throw CliException.Usage($"The answer is longer than the limit of {MaxAnswerLength:N0} bytes.");
         }
 
         return line.Count > 0 ? Encoding.UTF8.GetString([.. line]) : null;

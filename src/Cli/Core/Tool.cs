@@ -33,7 +33,7 @@ internal static class Tool
                 CurrentPath = shell?.CurrentPath ?? "/",
                 InShell = shell is not null,
             };
-            return await command.RunAsync(call, interrupted.Token);
+            return await RunCommandAsync(command, call, interrupted.Token);
         }
         catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
         {
@@ -52,6 +52,23 @@ internal static class Tool
         if (code != ExitCodes.OutputClosed)
             output.Error(
                 code, code == ExitCodes.Unexpected && exception is not CliException ? exception.ToString() : InToolTerms(exception.Message));
+        return code;
+    }
+
+    private static async Task<int> RunCommandAsync(CliCommand command, Invocation call, CancellationToken cancellationToken)
+    {
+        int code;
+        try
+        {
+            code = await command.RunAsync(call, cancellationToken);
+        }
+        catch (CliException e) when (e.Code == ExitCodes.CannotConnect)
+        {
+            code = Report(e, call.Output);
+        }
+
+        if (code == ExitCodes.CannotConnect && await call.Connection.FindTlsMistakeAsync(cancellationToken) is { } mistake)
+            call.Output.Note(mistake);
         return code;
     }
 

@@ -40,9 +40,9 @@ internal sealed class ChildProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
-    public static ChildProcess Start(string program, string[] arguments, (string Name, string Value) variable, Terminal terminal)
+    public static ChildProcess Start(ProcessStartInfo start, (string Name, string Value) variable, Terminal terminal)
     {
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = terminal.WorkingDirectory };
+        start.WorkingDirectory = terminal.WorkingDirectory;
         start.Environment.Clear();
         foreach ((string name, string value) in terminal.Variables)
             start.Environment[name] = value;
@@ -55,7 +55,7 @@ internal sealed class ChildProcess : IDisposable
         {
             throw new CliException(
                 ProgramSearch.CannotRun,
-                $"Cannot run {program}: {new Win32Exception(e.NativeErrorCode).Message.TrimEnd('.')}."
+                $"Cannot run {start.FileName}: {new Win32Exception(e.NativeErrorCode).Message.TrimEnd('.')}."
                 + (OperatingSystem.IsWindows() ? "" : " A script needs LF line endings and a first line such as #!/bin/sh."),
                 e);
         }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Recipes;
 
@@ -55,7 +56,7 @@ internal sealed class LockCommand : CliCommand
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         (string name, string[] command) = ReadArguments(call);
-        string program = ProgramSearch.Find(command[0], call.Terminal);
+        ProcessStartInfo program = ProgramArguments.ToStartInfo(ProgramSearch.Find(command[0], call.Terminal), command[1..]);
         LockTarget target = await LockTarget.ResolveAsync(call, name, call.Get(_isPath), cancellationToken);
 
         using var signals = new SignalRelay(call.Terminal.IsProcess, cancellationToken);
@@ -75,7 +76,7 @@ internal sealed class LockCommand : CliCommand
             if (handle.HandleLostToken.IsCancellationRequested)
                 throw new CliException(ExitCodes.LockLost, $"Lost the lock {target} before the command started.");
             ChildProcess child = signals.Start(
-                () => ChildProcess.Start(program, command[1..], (TokenVariable, ContenderFormat.Token(handle.FencingToken)), call.Terminal));
+                () => ChildProcess.Start(program, (TokenVariable, ContenderFormat.Token(handle.FencingToken)), call.Terminal));
             return await SuperviseAsync(call, target, child, handle, signals, grace);
         }
         catch (OperationCanceledException) when (signals.Interrupted.IsCancellationRequested)

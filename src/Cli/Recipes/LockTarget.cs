@@ -7,6 +7,8 @@ namespace Coordination.Cli.Recipes;
 /// <summary>The znode that <c>lock</c> uses. Messages give its path with the chroot, because a forgotten chroot selects another lock.</summary>
 internal sealed class LockTarget
 {
+    private const int MaxCandidates = 200;
+
     private readonly string _name;
     private readonly string _chroot;
     private readonly ZnodePath _basePath;
@@ -41,25 +43,68 @@ internal sealed class LockTarget
         return target;
     }
 
-    /// <summary>Warns if the base path is missing. Applications create it with their first lock, so they probably use another one.</summary>
+    /// <summary>
+    /// Warns if the base path is missing here but exists under another znode, which is then probably the application's chroot. A missing
+    /// base path alone means nothing, because the server deletes an empty container.
+    /// </summary>
     public async Task CheckBasePathAsync(Invocation call, ICoordinationClient client, CancellationToken cancellationToken)
     {
         try
         {
-            if (await client.ExistsAsync(_basePath, cancellationToken) is not null)
-                return;
+            if (await client.ExistsAsync(_basePath, cancellationToken) is null && await FindChrootAsync(client, cancellationToken) is { } found)
+            {
+                call.Output.Warning(
+                    $"{_chroot}{_basePath} does not exist, so no application is using the lock {this}. But {_chroot}{found}{_basePath} exists. "
+                    + $"If your application has the chroot {_chroot}{found}, pass '--server HOST:PORT{_chroot}{found}'. "
+                    + $"To silence this warning, run 'coordination create {_basePath}'.");
+            }
         }
         catch (AccessDeniedException)
         {
             // The znode exists. Taking a lock under it may still be permitted.
-            return;
         }
-
-        call.Output.Warning(
-            $"{_chroot}{_basePath} does not exist, so no application is using the lock {this}. If your application has a chroot, pass the "
-            + "same one, as in '--server HOST:PORT/shop'. If it has another base path, use --path. "
-            + $"To silence this warning, run 'coordination create {_basePath}'.");
     }
 
     public override string ToString() => _name == $"{_chroot}{Path}" ? $"'{_name}'" : $"'{_name}' at {_chroot}{Path}";
+
+    /// <summary>Searches the first two levels of the tree, and stops after a fixed number of znodes.</summary>
+    private async Task<ZnodePath?> FindChrootAsync(ICoordinationClient client, CancellationToken cancellationToken)
+    {
+        ZnodePath[] level = [new("/")];
+        for (int depth = 0; depth < 2; depth++)
+        {
+            level = [.. (await Task.WhenAll(level.Select(ChildrenAsync))).SelectMany(static children => children).Take(MaxCandidates)];
+            ZnodeStat?[] bases = await Task.WhenAll(level.Select(path => StatAsync(new(path.Value + _basePath.Value))));
+            if (Array.FindIndex(bases, static stat => stat is not null) is >= 0 and int index)
+                return level[index];
+        }
+
+        return null;
+
+        async Task<IEnumerable<ZnodePath>> ChildrenAsync(ZnodePath path)
+        {
+            try
+            {
+                return await StatAsync(path) is { NumChildren: > 0 and <= MaxCandidates }
+                    ? (await client.GetChildrenAsync(path, cancellationToken)).Names.Order(StringComparer.Ordinal).Select(name => path / name)
+                    : [];
+            }
+            catch (CoordinationException e) when (e.Code is ErrorCode.NoAuth or ErrorCode.NoNode)
+            {
+                return [];
+            }
+        }
+
+        async Task<ZnodeStat?> StatAsync(ZnodePath path)
+        {
+            try
+            {
+                return await client.ExistsAsync(path, cancellationToken);
+            }
+            catch (AccessDeniedException)
+            {
+                return null;
+            }
+        }
+    }
 }

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json;
 using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 
@@ -10,17 +12,37 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
     /// <summary>Well above what one transaction holds, even for a file in UTF-32.</summary>
     private const int MaxBytes = 8 * 1024 * 1024;
 
+    private const int MaxKeyCharacters = 4 * MaxBytes;
+
     public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken)
     {
         string name = file == "-" ? "Standard input" : file;
         string text = await call.ReadTextAsync(file, MaxBytes, cancellationToken);
 
         // This parse locates syntax errors in the same words as for the other commands.
-        InputFile.ParseJson(text, name).Dispose();
+        using (JsonDocument document = InputFile.ParseJson(text, name))
+        {
+            if (SizeOfKeys(document.RootElement, 0) > MaxKeyCharacters)
+                throw CliException.Usage($"{name} has keys that are too long or too deep: together they exceed {MaxKeyCharacters:N0} characters.");
+        }
+
         var source = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
         var parsed = ConfigurationSnapshot.From(source, [new(source.Root, Encoding.UTF8.GetBytes(text), Stat: default)]);
         return parsed.Error is { } error
             ? throw CliException.Usage(error.Replace($"The data of {source.Root}", name, StringComparison.Ordinal))
             : new(text, new(parsed.Values, StringComparer.OrdinalIgnoreCase));
     }
+
+    /// <summary>Every key repeats the names of its sections, and a name that contains ':' is several sections.</summary>
+    private static double SizeOfKeys(JsonElement element, long prefix) => element.ValueKind switch
+    {
+        JsonValueKind.Array => element.EnumerateArray().Sum(item => prefix + SizeOfKeys(item, prefix + 2)),
+        JsonValueKind.Object => element.EnumerateObject().Sum(property =>
+        {
+            ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(property);
+            long length = prefix + name.Length + 1;
+            return ((name.Count((byte)':') + 1) * length) + SizeOfKeys(property.Value, length);
+        }),
+        _ => 0,
+    };
 }

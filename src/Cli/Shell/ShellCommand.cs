@@ -40,7 +40,7 @@ internal sealed class ShellCommand : CliCommand
             : new StringReader(script);
         try
         {
-            return await RunScriptAsync(call, session, reader, cancellationToken);
+            return await RunScriptAsync(call, session, new(reader), cancellationToken);
         }
         catch (DecoderFallbackException e)
         {
@@ -65,7 +65,7 @@ internal sealed class ShellCommand : CliCommand
         return call.Terminal.IsTerminating ? ExitCodes.Interrupted : ExitCodes.Success;
     }
 
-    private async Task<int> RunScriptAsync(Invocation call, ShellSession session, TextReader reader, CancellationToken cancellationToken)
+    private async Task<int> RunScriptAsync(Invocation call, ShellSession session, ScriptReader reader, CancellationToken cancellationToken)
     {
         int result = ExitCodes.Success;
         for (int number = 1; !session.HasEnded && await ReadLineAsync(call, reader, cancellationToken) is { } line; number++)
@@ -88,7 +88,7 @@ internal sealed class ShellCommand : CliCommand
     }
 
     // A signal during the wait must close the session, so that its ephemeral znodes are deleted at once.
-    private static async Task<string?> ReadLineAsync(Invocation call, TextReader reader, CancellationToken cancellationToken)
+    private static async Task<string?> ReadLineAsync(Invocation call, ScriptReader reader, CancellationToken cancellationToken)
     {
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using IDisposable? signals = call.Terminal.OnInterrupt(interrupted);

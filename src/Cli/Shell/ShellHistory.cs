@@ -30,7 +30,9 @@ internal sealed class ShellHistory
             Access(file => PrivateFile.Write(file, Read(file).Append(line).TakeLast(MaxLines).Select(static saved => saved + "\n")));
     }
 
-    private static string[] Read(string file) => File.Exists(file) ? File.ReadAllLines(file) : [];
+    private static string[] Read(string file) => File.Exists(file)
+        ? InputFile.Decode(InputFile.ReadSmall(file), file).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
+        : [];
 
     private void Access(Action<string> action)
     {
@@ -39,7 +41,7 @@ internal sealed class ShellHistory
             if (_file is not null)
                 action(_file);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CliException)
         {
             _file = null;
             _output.Warning($"The history is not saved. {e.Message}");

@@ -12,6 +12,8 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
         Ctrl+C stops a command, and Ctrl+D exits. A line that starts with a space is not saved in the history.
         """;
 
+    private const int MaxWords = 10_000;
+
     public static readonly string[] OwnCommands = ["cd", "pwd", "help", "exit", "quit"];
 
     private ZnodePath _previous;
@@ -29,6 +31,8 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
                 return ExitCodes.Success;
 
             List<ShellWord> split = ShellWords.Split(line);
+            if (split.Count > MaxWords)
+                throw CliException.Usage($"The line has more words than the limit of {MaxWords:N0}.");
             if (split is [.., { IsOpen: true }])
                 throw CliException.Usage("A quote is not closed. To use a quote as a character, put a backslash before it.");
 
@@ -60,10 +64,8 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
                 (_previous, call.CurrentPath) = (call.CurrentPath, target);
                 break;
             case ["help" or "?"] or ["help", "cd" or "pwd" or "exit"] or ["cd" or "pwd" or "exit", "--help" or "-h"]:
-                call.Output.Lines(
-                    Tree.Root.Subcommands.Where(static c => IsAvailable(c.Name)).Select(static c => $"  {c.Name,-10}{c.Description}"));
-                call.Output.Lines(
-                    ["", .. Guide.ReplaceLineEndings("\n").Split('\n'), "Type 'help COMMAND' for a command's options and examples."]);
+                call.Output.Lines(Help.ListCommands(Tree, IsAvailable));
+                call.Output.Lines([.. Guide.ReplaceLineEndings("\n").Split('\n'), "Type 'help COMMAND' for a command's options and examples."]);
                 break;
             case ["cd" or "pwd" or "exit" or "quit", ..]:
                 throw CliException.Usage($"Too many arguments for {words[0]}. Quote a path that contains spaces.");
@@ -76,5 +78,5 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
         return ExitCodes.Success;
     }
 
-    public static bool IsAvailable(string command) => command is not ("shell" or "serve");
+    public static bool IsAvailable(string command) => command is not ("shell" or "serve" or "completion");
 }

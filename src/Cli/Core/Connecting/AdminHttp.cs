@@ -64,6 +64,8 @@ internal static class AdminHttp
     {
         try
         {
+            // The loaders, and the client after them, read a file of any size.
+            _ = file is null ? null : InputFile.ReadSmall(file);
             return file is null ? null : read(file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
@@ -94,6 +96,7 @@ internal static class AdminHttp
             return SslStreamCertificateContext.Create(own, bundle, offline: true);
         }
 
+        _ = tls.KeyFile is null ? null : InputFile.ReadSmall(tls.KeyFile);
         X509Certificate2Collection chain = [];
         chain.ImportFromPemFile(file);
         using X509Certificate2 pem = tls.KeyPassword is { } password

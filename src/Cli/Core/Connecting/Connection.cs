@@ -64,19 +64,42 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         }
 
         using ProgressLine progress = output.Progress("Connecting");
-        for (int attempt = 1; ; attempt++)
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<string?> diagnosis = DiagnoseAsync(_client, stop);
+        try
         {
-            try
+            for (int attempt = 1; ; attempt++)
             {
-                await _client.ConnectAsync(cancellationToken);
-                return _client;
-            }
-            catch (ConnectionUnavailableException e)
-            {
-                if (attempt == _attempts)
-                    throw new CliException(ExitCodes.CannotConnect, DescribeFailure(_client), e);
+                try
+                {
+                    await _client.ConnectAsync(stop.Token);
+                    return _client;
+                }
+                catch (Exception e) when (e is ConnectionUnavailableException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+                {
+                    if (attempt < _attempts && !stop.IsCancellationRequested)
+                        continue;
+                    await stop.CancelAsync();
+                    throw new CliException(ExitCodes.CannotConnect, DescribeFailure(_client, await diagnosis), e);
+                }
             }
         }
+        finally
+        {
+            await stop.CancelAsync();
+            await diagnosis;
+        }
+    }
+
+    /// <summary>Returns a mistake in the TLS options, for a command that asked the servers with a client of its own and reached none.</summary>
+    public async Task<string?> FindTlsMistakeAsync(CancellationToken cancellationToken)
+    {
+        if (_withSecrets is null or { Server: null, Admin: not null } || _client is not null)
+            return null;
+
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(ClientSettings.ToOptions(_withSecrets).ConnectTimeout);
+        return (await TlsDiagnosis.RunAsync(_withSecrets, deadline.Token)).OfType<string>().FirstOrDefault();
     }
 
     /// <summary>Returns the AdminServer base URLs, each ending with a slash. The list is empty if none is configured.</summary>
@@ -121,8 +144,29 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private string DescribeFailure(CoordinationClient client)
+    /// <summary>Checks the TLS options once an attempt has failed. If no server matches them, it ends the wait.</summary>
+    private async Task<string?> DiagnoseAsync(CoordinationClient client, CancellationTokenSource stop)
     {
+        while (!HasFailedAttempt(client))
+        {
+            await Task.Delay(100, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stop.IsCancellationRequested)
+                return null;
+        }
+
+        string?[] mistakes = await TlsDiagnosis.RunAsync(_settings!, stop.Token);
+        if (Array.TrueForAll(mistakes, static mistake => mistake is not null))
+            await stop.CancelAsync();
+        return mistakes.OfType<string>().FirstOrDefault();
+    }
+
+    private static bool HasFailedAttempt(CoordinationClient client) => client.ConnectionProblem?.StartsWith("Tried", StringComparison.Ordinal) == true;
+
+    private string DescribeFailure(CoordinationClient client, string? tlsMistake)
+    {
+        if (tlsMistake is not null)
+            return $"Cannot connect to {_settings?.Server ?? DefaultServer}. {tlsMistake}";
+
         string cause = client.ConnectionProblem is { } problem && problem.StartsWith("Tried", StringComparison.Ordinal)
             ? problem
             : $"No server answered within {_settings?.ConnectTimeout ?? "5s"}.";

@@ -14,7 +14,7 @@ internal sealed class ContextStore(Terminal terminal)
     public string? Current
     {
         get => Home is not null && File.Exists(CurrentFile)
-            && InputFile.Decode(File.ReadAllBytes(CurrentFile), CurrentFile).Trim() is [_, ..] name
+            && InputFile.Decode(InputFile.ReadSmall(CurrentFile), CurrentFile).Trim() is [_, ..] name
             ? name
             : null;
         set => PrivateFile.Write(CurrentFile, value + "\n");

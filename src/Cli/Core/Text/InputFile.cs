@@ -9,7 +9,16 @@ internal static class InputFile
 {
     public const int DefaultLimit = 512 * 1024 * 1024;
 
-    private static readonly JsonDocumentOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+    private const int SmallLimit = 16 * 1024 * 1024;
+    private const int MaxJsonDepth = 64;
+
+    /// <summary>The bytes, the text, the parsed JSON and the result of a file are in memory together.</summary>
+    private const int MemoryPerByte = 12;
+
+    private static readonly JsonDocumentOptions Lenient =
+        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = MaxJsonDepth };
+
+    private static int MemoryLimit => (int)Math.Min(DefaultLimit, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryPerByte);
 
     /// <summary>Returns the name of a file for the start of a message.</summary>
     public static string NameOf(string file) => file == "-" ? "Standard input" : file;
@@ -17,6 +26,7 @@ internal static class InputFile
     /// <summary>Reads a file, or standard input for <c>-</c>, and refuses more than <paramref name="limit"/> bytes.</summary>
     public static async Task<byte[]> ReadAsync(Terminal terminal, string file, int limit, CancellationToken cancellationToken)
     {
+        limit = Math.Min(limit, MemoryLimit);
         if (file == "-")
             return await ReadAsync(terminal.Input, NameOf(file), limit, cancellationToken);
 
@@ -36,6 +46,18 @@ internal static class InputFile
                 : $"Cannot read {path}: {e.Message}",
                 e);
         }
+    }
+
+    /// <summary>Reads a certificate or one of the tool's own files, and refuses more than 16 MiB.</summary>
+    public static byte[] ReadSmall(string path)
+    {
+        using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+
+        // A device reports a length of zero.
+        long expected = stream.CanSeek && stream.Length > 0 ? Math.Min(stream.Length, SmallLimit) : SmallLimit;
+        byte[] bytes = GC.AllocateUninitializedArray<byte>((int)expected + 1);
+        int count = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
+        return count <= SmallLimit ? bytes[..count] : throw TooLarge(path, SmallLimit);
     }
 
     /// <summary>Decodes UTF-8, UTF-16 or UTF-32, with or without a byte-order mark, and anything else as Windows-1252.</summary>
@@ -72,7 +94,33 @@ internal static class InputFile
         }
         catch (JsonException e)
         {
-            throw CliException.Usage($"{name} is not valid JSON: see line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}.", e);
+            string problem = IsTooDeep(text) ? $"is nested deeper than the limit of {MaxJsonDepth} levels" : "is not valid JSON";
+            throw CliException.Usage($"{name} {problem}: see line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}.", e);
+        }
+        catch (OutOfMemoryException e)
+        {
+            throw CliException.Usage($"{name} has more JSON values than fit into memory.", e);
+        }
+    }
+
+    // The parser throws the same exception as for a syntax error.
+    private static bool IsTooDeep(string text)
+    {
+        var options = new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = MaxJsonDepth + 1 };
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), options);
+        try
+        {
+            while (reader.Read())
+            {
+                if (reader is { CurrentDepth: MaxJsonDepth, TokenType: JsonTokenType.StartObject or JsonTokenType.StartArray })
+                    return true;
+            }
+
+            return false;
+        }
+        catch (JsonException)
+        {
+            return false;
         }
     }
 
@@ -93,5 +141,6 @@ internal static class InputFile
     }
 
     private static CliException TooLarge(string name, int limit) =>
-        CliException.Usage($"{name} is larger than the limit of {limit:N0} bytes.");
+        CliException.Usage($"{name} is larger than the limit of {limit:N0} bytes."
+            + (limit < DefaultLimit && limit == MemoryLimit ? " The limit is that low because this process has little memory." : ""));
 }

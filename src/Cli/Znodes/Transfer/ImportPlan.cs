@@ -11,6 +11,9 @@ internal sealed class ImportPlan
     private const int SetOverhead = 20;
     private const int CreateAllowance = 1024;
 
+    /// <summary>The characters that the paths of unlisted parents may have, even for a small file.</summary>
+    private const int ParentAllowance = 4 * 1024 * 1024;
+
     private readonly HashSet<ZnodePath> _parents = [];
     private readonly ConnectionContext _settings;
 
@@ -33,12 +36,7 @@ internal sealed class ImportPlan
     {
         var plan = new ImportPlan(await call.Connection.GetSettingsAsync(cancellationToken));
         Dictionary<ZnodePath, ExportedZnode> listed = export.Znodes.ToDictionary(static znode => znode.Path);
-        foreach (ExportedZnode znode in export.Znodes)
-        {
-            plan.Validate(znode);
-            for (ZnodePath path = znode.Path; !path.IsRoot && plan._parents.Add(path.Parent);)
-                path = path.Parent;
-        }
+        plan.FindParents(export.Znodes);
 
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         ZnodePath[] paths = [.. listed.Keys.Union(plan._parents).Order(SubtreeWalker.TreeOrder)];
@@ -103,6 +101,22 @@ internal sealed class ImportPlan
     private bool NeedsWiderAcl(ExportedZnode znode) =>
         znode.Acl is { } acl && _parents.Contains(znode.Path) && !GrantsEveryone(acl, Permissions.Create)
         && (HasIdentity || GrantsEveryone(acl, Permissions.Read));
+
+    // An export lists the parents of its znodes, so only an edited file can imply much more than it contains.
+    private void FindParents(IReadOnlyList<ExportedZnode> znodes)
+    {
+        long allowance = ParentAllowance + (4 * znodes.Sum(static znode => (long)znode.Path.Value.Length));
+        foreach (ExportedZnode znode in znodes)
+        {
+            Validate(znode);
+            for (ZnodePath path = znode.Path; !path.IsRoot && _parents.Add(path.Parent);)
+            {
+                path = path.Parent;
+                if ((allowance -= path.Value.Length) < 0)
+                    throw CliException.Usage("The paths are too deep: the file implies far more parents than it lists. Nothing was imported.");
+            }
+        }
+    }
 
     private long SizeOf(ExportedZnode znode) =>
         (long)SetOverhead + Encoding.UTF8.GetByteCount(_settings.ToServerPath(znode.Path)) + znode.Data.Length;

@@ -1,0 +1,108 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+
+namespace Coordination.Cli;
+
+/// <summary>Finds a command or option that does not exist, and suggests what the user meant.</summary>
+internal static class Typos
+{
+    /// <summary>Returns the message for the first unknown command or option, or null if there is none.</summary>
+    public static string? Describe(Command root, ParseResult parsed) => UnknownCommand(root, parsed) ?? UnknownOption(parsed);
+
+    /// <summary>Returns a command's own options, and those that it inherits.</summary>
+    public static IEnumerable<Option> OptionsOf(Command command) => command.Options.Concat(
+        command.Parents.OfType<Command>().SelectMany(OptionsOf).Where(static option => option.Recursive));
+
+    // The parser skips an unknown word, so it reads 'confg get' as 'get' with one argument too many.
+    private static string? UnknownCommand(Command group, ParseResult parsed)
+    {
+        Token? previous = null;
+        foreach (Token token in parsed.Tokens.TakeWhile(static token => token.Type != TokenType.DoubleDash))
+        {
+            bool isValue = previous is { Type: TokenType.Option, Value: var name }
+                && OptionsOf(group).Any(option => option.Arity.MinimumNumberOfValues > 0 && (option.Name == name || option.Aliases.Contains(name)));
+            previous = token;
+            if (token.Type == TokenType.Command)
+                group = group.Subcommands.FirstOrDefault(command => command.Name == token.Value) ?? group;
+            if (token.Type != TokenType.Argument || isValue)
+                continue;
+            if (token.Value.StartsWith('-') || parsed.UnmatchedTokens.Count == 0)
+                return null;
+
+            string? advice = Equivalent(group, token.Value) is { } known
+                ? $" Use '{Help.FullName(group)} {known}'."
+                : Suggest(token.Value, group.Subcommands.Select(static command => command.Name), $"{Help.FullName(group)} ");
+            return group is CliCommand && advice is null ? null : $"Unknown command '{token.Value}'.{advice}";
+        }
+
+        return null;
+    }
+
+    // The parser accepts a mistyped option as a value. Only the name is shown, because a secret may follow it.
+    private static string? UnknownOption(ParseResult parsed)
+    {
+        var literal =
+            new HashSet<Token>(parsed.Tokens.SkipWhile(static t => t.Type != TokenType.DoubleDash), ReferenceEqualityComparer.Instance);
+        string? name = parsed.CommandResult.Children.OfType<ArgumentResult>()
+            .SelectMany(static argument => argument.Tokens)
+            .Where(token => !literal.Contains(token))
+            .Select(static token => token.Value)
+            .Concat(parsed.UnmatchedTokens.Except(literal.Select(static token => token.Value)))
+            .FirstOrDefault(static value => value is ['-', _, ..] && !double.TryParse(value, CultureInfo.InvariantCulture, out _))
+            ?.Split('=')[0];
+        return name is null ? null : $"Unknown option {name}."
+            + (Suggest(name, OptionsOf(parsed.CommandResult.Command).Select(static option => option.Name), "")
+                ?? " Put '--' before a value that starts with '-'.");
+    }
+
+    // Users bring the command names of Apache's shell and of other tools.
+    private static string? Equivalent(Command group, string name) => (group.Name, name.ToUpperInvariant()) switch
+    {
+        ("coordination" or "config" or "context", "DELETE" or "DEL" or "REMOVE") => "rm",
+        ("coordination", "DELETEALL" or "RMR") => "rm --recursive",
+        ("coordination", "GETACL") => "acl",
+        ("coordination", "SETACL") => "acl set",
+        ("coordination", "ADDWATCH") => "watch",
+        ("coordination", "RECONFIG") => "members",
+        ("coordination", "LIST" or "LS2") => "ls",
+        ("coordination", "PUT") => "set --create",
+        ("coordination", "MKDIR") => "create",
+        ("coordination", "CAT") or ("config", "LIST" or "LS" or "SHOW") => "get",
+        _ => null,
+    };
+
+    /// <summary>Names the nearest candidates: those within one or two edits, or else those that start with the text.</summary>
+    private static string? Suggest(string typed, IEnumerable<string> names, string prefix)
+    {
+        string text = typed.TrimStart('-').ToUpperInvariant();
+        int limit = text.Length switch { < 2 => 0, < 6 => 1, _ => 2 };
+        string[]? nearest = names
+            .GroupBy(name => Rank(name.TrimStart('-').ToUpperInvariant()))
+            .Where(static rank => rank.Key is not null)
+            .MinBy(static rank => rank.Key)?.Select(name => $"'{prefix}{name}'").ToArray();
+        return nearest is null ? null : $" Did you mean {string.Join(" or ", nearest)}?";
+
+        int? Rank(string name) =>
+            Math.Abs(name.Length - text.Length) <= limit && Distance(text, name) is var edits && edits <= limit ? edits
+            : text.Length >= 3 && name.StartsWith(text, StringComparison.Ordinal) ? limit + 1
+            : null;
+    }
+
+    /// <summary>Counts insertions, deletions, replacements and swaps of two neighboring characters.</summary>
+    private static int Distance(string from, string to)
+    {
+        int[][] edits = [.. Enumerable.Range(0, from.Length + 1).Select(i => Enumerable.Range(i, to.Length + 1).ToArray())];
+        for (int i = 1; i <= from.Length; i++)
+        {
+            for (int j = 1; j <= to.Length; j++)
+            {
+                edits[i][j] = Math.Min(Math.Min(edits[i - 1][j], edits[i][j - 1]) + 1, edits[i - 1][j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1));
+                if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
+                    edits[i][j] = Math.Min(edits[i][j], edits[i - 2][j - 2] + 1);
+            }
+        }
+
+        return edits[from.Length][to.Length];
+    }
+}
