@@ -20,11 +20,13 @@ done
 source eng/test-steps.sh
 export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
 
-# Installs the package that a release builds. Its own NuGet cache keeps an earlier package of the same version out.
-install_native_tool() {
-    rm -rf artifacts/tool
-    Analyze=false dotnet pack src/Cli -p:ToolCode=Native --artifacts-path artifacts/packing --output artifacts/tool/feed &&
-        NUGET_PACKAGES=$PWD/artifacts/tool/cache dotnet tool install Coordination.Cli --tool-path artifacts/tool --source artifacts/tool/feed
+# install_tool CODE: packs and installs one build of the tool. Its own NuGet cache keeps out an earlier package of the same version.
+install_tool() {
+    local folder=$PWD/artifacts/tool/$1
+    rm -rf "$folder"
+    Analyze=false dotnet pack src/Cli "-p:ToolCode=$1" --artifacts-path artifacts/packing --output "$folder/feed" &&
+        NUGET_PACKAGES=$folder/cache dotnet tool install Coordination.Cli --tool-path "$folder" --source "$folder/feed" &&
+        "$folder/coordination" --version
 }
 
 prepare_slow_suite() {
@@ -32,8 +34,7 @@ prepare_slow_suite() {
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
     eng/install-peers.sh && eng/install-helm.sh && eng/build-release.sh && eng/build-release.sh 0.1.1 &&
         dotnet build tests/Slow/Slow.sln &&
-        Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server &&
-        install_native_tool
+        Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
 }
 
 if [ "$*" != fast ]; then
@@ -47,8 +48,11 @@ for part in "$@"; do
     if [ "$part" = fast ]; then
         step fast run_tests
     elif [ "$part" = Cli.Slow.Tests ]; then
-        COORDINATION_TOOL_PROGRAM=$PWD/artifacts/tool/coordination step "$part" run_tests --no-build --project "tests/Slow/$part"
-        COORDINATION_TOOL_PROGRAM=$PWD/artifacts/tool/coordination step "Cli.Tests, native" run_tests --no-build --project tests/Cli.Tests
+        step "install the ReadyToRun tool" install_tool ReadyToRun
+        step "install the native tool" install_tool Native
+        native=$PWD/artifacts/tool/Native/coordination
+        COORDINATION_TOOL_PROGRAM=$native step "$part" run_tests --no-build --project "tests/Slow/$part"
+        COORDINATION_TOOL_PROGRAM=$native step "Cli.Tests, native" run_tests --no-build --project tests/Cli.Tests
     else
         step "$part" run_tests --no-build --project "tests/Slow/$part"
     fi

@@ -7,8 +7,8 @@ namespace Coordination.Cli;
 /// <summary>One run of a command: its arguments, streams, environment and connection. Commands never use <see cref="Console"/>.</summary>
 internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output output, Connection connection)
 {
-    /// <summary>The deepest path that a command accepts. Creating the parents of a path takes time and memory quadratic in its depth.</summary>
-    public const int MaxPathDepth = 1000;
+    /// <summary>Creating the parents of a path takes time and memory quadratic in its depth.</summary>
+    private const int MaxPathDepth = 1000;
 
     public ParseResult Parsed => parsed;
 

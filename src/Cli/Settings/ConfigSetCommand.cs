@@ -36,8 +36,6 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         (string key, string? value, string? file) = (call.Get(_key), call.Get(_value), call.Get(_file));
         if (key.Length == 0)
             throw CliException.Usage("The key is empty.");
-        if (key.AsSpan().Count(':') >= Invocation.MaxPathDepth)
-            throw CliException.Usage($"The key is deeper than the limit of {Invocation.MaxPathDepth:N0} levels.");
         if ((value is null ? 0 : 1) + (file is null ? 0 : 1) + (call.Get(_null) ? 1 : 0) != 1)
             throw CliException.Usage("Pass exactly one of a value, --file and --null, as in 'coordination config set Prices:Vat 21'.");
 

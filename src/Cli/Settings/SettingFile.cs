@@ -23,7 +23,7 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
         using (JsonDocument document = InputFile.ParseJson(text, name))
         {
             if (SizeOfKeys(document.RootElement, 0) > MaxKeyCharacters)
-                throw CliException.Usage($"{name} has keys that are too long or too deep: together they exceed {MaxKeyCharacters:N0} characters.");
+                throw CliException.Usage($"{name} has keys that are too long: together they exceed {MaxKeyCharacters:N0} characters.");
         }
 
         var source = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
@@ -33,16 +33,12 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
             : new(text, new(parsed.Values, StringComparer.OrdinalIgnoreCase));
     }
 
-    /// <summary>Every key repeats the names of its sections, and a name that contains ':' is several sections.</summary>
-    private static double SizeOfKeys(JsonElement element, long prefix) => element.ValueKind switch
+    /// <summary>Every key repeats the names of its sections, so the keys can be far larger than the file.</summary>
+    private static long SizeOfKeys(JsonElement element, long length) => length + element.ValueKind switch
     {
-        JsonValueKind.Array => element.EnumerateArray().Sum(item => prefix + SizeOfKeys(item, prefix + 2)),
-        JsonValueKind.Object => element.EnumerateObject().Sum(property =>
-        {
-            ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(property);
-            long length = prefix + name.Length + 1;
-            return ((name.Count((byte)':') + 1) * length) + SizeOfKeys(property.Value, length);
-        }),
+        JsonValueKind.Array => element.EnumerateArray().Sum(item => SizeOfKeys(item, length + 2)),
+        JsonValueKind.Object => element.EnumerateObject()
+            .Sum(property => SizeOfKeys(property.Value, length + 1 + JsonMarshal.GetRawUtf8PropertyName(property).Length)),
         _ => 0,
     };
 }

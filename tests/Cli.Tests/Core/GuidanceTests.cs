@@ -85,7 +85,7 @@ public sealed class GuidanceTests
             .Expect(ExitCodes.CannotConnect, "also requires a client certificate");
         (await tool.RunAsync("ls", "/", "--server", secure + "/app", "--tls-ca", "ca.pem")).Expect(ExitCodes.CannotConnect, "Pass --tls-cert");
         (await tool.RunAsync("ls", "/", "--tls")).Expect(ExitCodes.CannotConnect, "does not use TLS on this port");
-        (await tool.RunAsync("status", "--server", secure)).Expect(ExitCodes.CannotConnect, "accepts only TLS");
+        (await tool.RunAsync("status", "--tls")).Expect(ExitCodes.CannotConnect, "does not use TLS on this port");
         (await tool.RunAsync("doctor", "--server", secure, "--tls-ca", "ca.pem")).Expect(ExitCodes.CannotConnect, "Pass --tls-cert");
     }
 }

@@ -15,16 +15,13 @@ public sealed class InputLimitTests
     }
 
     [Fact]
-    public async Task A_very_deep_path_or_key_is_refused_before_anything_is_written()
+    public async Task A_very_deep_path_is_refused_before_anything_is_written()
     {
         await using TestTool tool = await TestTool.StartAsync();
         string path = string.Concat(Enumerable.Repeat("/a", 7000));
-        string key = path[1..].Replace('/', ':');
 
         (await tool.WithInput($$"""{"znodes":[{"path":"{{path}}"}]}""").RunAsync("import", "-")).Expect(ExitCodes.Usage, "too deep");
         (await tool.RunAsync("create", "-p", path)).Expect(ExitCodes.Usage, "deeper than the limit");
-        (await tool.RunAsync("config", "set", key, "1")).Expect(ExitCodes.Usage, "deeper than the limit");
-        (await tool.WithInput($$"""{"{{key}}":1}""").RunAsync("config", "import", "-")).Expect(ExitCodes.Usage, "too deep");
 
         Assert.Equal(["zookeeper"], (await tool.SucceedAsync("ls", "/")).Lines);
     }
