@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every test, with higher counts than the gate and against the Native AOT server. It needs Debian 12 and root.
+# Runs every test, with higher counts than the gate and against the Native AOT server and tool. It needs Debian 12 and root.
 #
 #   eng/test-full.sh                              all parts
 #   eng/test-full.sh Browser Platform.Tests       some parts: "fast", or a test project's folder in tests/Slow
@@ -20,6 +20,15 @@ done
 source eng/test-steps.sh
 export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
 
+# install_tool CODE: packs and installs one build of the tool. Its own NuGet cache keeps out an earlier package of the same version.
+install_tool() {
+    local folder=$PWD/artifacts/tool/$1
+    rm -rf "$folder"
+    Analyze=false dotnet pack src/Cli "-p:ToolCode=$1" --artifacts-path artifacts/packing --output "$folder/feed" &&
+        NUGET_PACKAGES=$folder/cache dotnet tool install Coordination.Cli --tool-path "$folder" --source "$folder/feed" &&
+        "$folder/coordination" --version
+}
+
 prepare_slow_suite() {
     local runtime
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
@@ -39,6 +48,12 @@ fi
 for part in "$@"; do
     if [ "$part" = fast ]; then
         step fast run_tests
+    elif [ "$part" = Cli.Slow.Tests ]; then
+        step "install the ReadyToRun tool" install_tool ReadyToRun
+        step "install the native tool" install_tool Native
+        native=$PWD/artifacts/tool/Native/coordination
+        COORDINATION_TOOL_PROGRAM=$native step "$part" run_tests --no-build --project "tests/Slow/$part"
+        COORDINATION_TOOL_PROGRAM=$native step "Cli.Tests, native" run_tests --no-build --project tests/Cli.Tests
     else
         step "$part" run_tests --no-build --project "tests/Slow/$part"
     fi

@@ -43,6 +43,9 @@ public enum Peer
 
     /// <summary>The nginx reverse proxy.</summary>
     Nginx,
+
+    /// <summary>The Z shell.</summary>
+    Zsh,
 }
 
 /// <summary>Locates the external programs. <c>eng/install-peers.sh</c> installs them all.</summary>
@@ -160,6 +163,7 @@ public static class Peers
         Peer.Wine => Missing(Wine, WineServer),
         Peer.Kerberos => Missing(KerberosKdc, KerberosDatabaseTool, KerberosAdminTool),
         Peer.Prometheus => Missing(Prometheus, Promtool),
+        Peer.Zsh => Missing("/usr/bin/zsh"),
         Peer.Redis => Missing(RedisServer),
         Peer.Nginx => Missing(Nginx),
         Peer.Namespaces => Missing(IpTool, BridgeTool) ?? (Environment.IsPrivilegedProcess ? null : "root"),
