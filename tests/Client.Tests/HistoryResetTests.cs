@@ -1,5 +1,6 @@
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
+using System.Text;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Testing;
@@ -102,6 +103,42 @@ public sealed class HistoryResetTests
 
         static Dictionary<ZnodePath, Znode> Read(long czxid, long ctime, byte data) =>
             new() { ["/x"] = new("/x", new[] { data }, new(czxid, 5, ctime, ctime, 0, 0, 0, 0, 1, 0, czxid)) };
+    }
+
+    /// <summary>The server's clock stands still, so the same steps produce the same stat with another value.</summary>
+    [Fact]
+    public async Task A_tree_watch_does_not_trust_an_equal_stat_in_replaced_data()
+    {
+        CancellationToken stop = TestContext.Current.CancellationToken;
+        await using EmbeddedServer server = await StartServerAsync(stop);
+        ZnodeStat before = await WriteAsync("old");
+
+        // These sessions make the client's session id and last zxid higher than any in the replaced data.
+        for (int i = 0; i < 5; i++)
+        {
+            await using CoordinationClient other = TestClient.Create(server.ConnectionString);
+            await other.ConnectAsync(stop);
+        }
+
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);
+        using var changes = new Recorder<TreeChange>(client.ObserveTree("/x"));
+        await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Initialized);
+
+        await server.KillAsync();
+        Directory.Delete(server.DataDirectory, recursive: true);
+        await server.RestartAsync(stop);
+        Assert.Equal(before, await WriteAsync("new"));
+        await client.WaitForProblemAsync("older than");
+        _clock.Advance(SessionTimeout);
+
+        TreeChange change = await changes.UntilAsync(static change => change.Kind != TreeChangeKind.Suspended);
+        Assert.Equal((TreeChangeKind.Updated, "new"), (change.Kind, change.After?.ReadText()));
+
+        async Task<ZnodeStat> WriteAsync(string value)
+        {
+            await using CoordinationClient writer = TestClient.Create(server.ConnectionString);
+            return (await writer.CreateAsync("/x", Encoding.UTF8.GetBytes(value), cancellationToken: stop)).Stat;
+        }
     }
 
     /// <summary>Replaced data produces all changes at once, and changes beyond the buffer size are merged.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Primitives;
 
@@ -56,6 +57,38 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
         await UntilAsync(() => Dump(root) is ["b=2"], "the changes are loaded");
         await WriteAsync("/config/b", "3");
         await UntilAsync(() => root["b"] == "3", "the source watches again");
+    }
+
+    [Fact]
+    public async Task A_reconnect_reads_only_the_changed_keys_and_an_explicit_reload_reads_all()
+    {
+        await WriteAsync("/config/section", "");
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(i => WriteAsync($"/config/section/k{i}", "unchanged")));
+        await using var proxy = FaultProxy.Start(Server.ConnectionString);
+        IConfigurationRoot root = await BuildAsync(source => source.ConnectionString = proxy.ConnectionString);
+        (int requests, int values) = (0, 0);
+        proxy.Filter = frame =>
+        {
+            Interlocked.Add(ref requests, frame.Direction == FrameDirection.ToServer ? 1 : 0);
+            Interlocked.Add(ref values, frame.Body.Span.Count("unchanged"u8));
+            return FrameVerdict.Forward;
+        };
+
+        for (int round = 0; round < 2; round++)
+        {
+            proxy.RefusesConnections = true;
+            proxy.CutAll();
+            await UntilAsync(() => proxy.OpenConnections == 0, "the connection is closed");
+            await Writer.BeginTransaction().Delete($"/config/section/k{round}").Create($"/config/section/k9/n{round}", "new"u8.ToArray()).CommitAsync();
+            proxy.RefusesConnections = false;
+            await UntilAsync(() => root[$"section:k9:n{round}"] == "new", "the changes are loaded");
+        }
+
+        Assert.Equal((null, null, "unchanged"), (root["section:k0"], root["section:k1"], root["section:k2"]));
+        Assert.InRange(requests, 1, 99);
+        Assert.Equal(0, values);
+        await Task.Run(root.Reload);
+        Assert.Equal(298, values);
     }
 
     [Fact]

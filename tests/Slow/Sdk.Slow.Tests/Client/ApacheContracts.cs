@@ -25,4 +25,7 @@ public sealed class ApacheOperationContract(ApacheFixture server) : OperationCon
 public sealed class ApacheWatchContract(ApacheFixture server) : WatchContract(server);
 
 [Collection(nameof(ApacheFixture))]
+public sealed class ApacheResyncContract(ApacheFixture server) : ResyncContract(server, omitsValues: false);
+
+[Collection(nameof(ApacheFixture))]
 public sealed class ApacheZnodeExtensionContract(ApacheFixture server) : ZnodeExtensionContract(server);

@@ -52,3 +52,8 @@ public sealed class ApplicationOnApacheTests(ApacheFixture apache) : Application
 {
     protected override Task<string> ServerAsync() => Task.FromResult(apache.ConnectionString);
 }
+
+public sealed class WaiterOnApacheTests(ApacheFixture apache) : WaiterContract
+{
+    protected override Task<string> StartServerAsync() => Task.FromResult(apache.ConnectionString);
+}

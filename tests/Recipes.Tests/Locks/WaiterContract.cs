@@ -1,0 +1,202 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A client that only waits writes no transactions, and gets its handle only in a session that a quorum has confirmed.</summary>
+public abstract class WaiterContract : IAsyncLifetime
+{
+    private const string Path = "/lock";
+
+    private readonly ObservedTimeProvider _clock = new();
+    private readonly TaskCompletionSource _confirming = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private FaultProxy _proxy = null!;
+    private CoordinationClient _holder = null!;
+    private CoordinationClient _waiter = null!;
+    private volatile bool _stallsConfirmation;
+    private int _confirmations;
+
+    private TimeSpan Heartbeat => _waiter.Session.Timeout / 5;
+
+    private TimeSpan SafeAfterConfirmation => _waiter.Session.Timeout * 0.75;
+
+    public async ValueTask InitializeAsync()
+    {
+        string server = await StartServerAsync();
+        string chroot = "/" + Guid.NewGuid().ToString("N");
+        _proxy = FaultProxy.Start(server);
+        _proxy.Filter = Record;
+        _holder = Frozen.CreateClient(server + chroot);
+        _waiter = Frozen.CreateClient(_proxy.ConnectionString + chroot, clock: _clock);
+        await _holder.CreateAsync(Path);
+        await _waiter.ConnectAsync();
+    }
+
+    public virtual async ValueTask DisposeAsync()
+    {
+        _proxy.Heal();
+        await _waiter.DisposeAsync();
+        await _holder.DisposeAsync();
+        await _proxy.DisposeAsync();
+        GC.SuppressFinalize(this);
+    }
+
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("read")]
+    [InlineData("latch")]
+    public async Task A_long_wait_writes_nothing_until_the_handover_which_confirms_once(string kind)
+    {
+        await using ILeaderLatch leading = _holder.CreateLeaderLatch(Path);
+        await using ILeaderLatch candidate = _waiter.CreateLeaderLatch(Path);
+        IAsyncDisposable held = kind switch
+        {
+            "lock" => await _holder.CreateLock(Path).AcquireAsync(),
+            "read" => await _holder.CreateReaderWriterLock(Path).AcquireWriteLockAsync(),
+            _ => await leading.WaitForLeadershipAsync(),
+        };
+        Task<IFenced> waiting = WaitAsync();
+        await WaitInQueueAsync(heartbeats: 10);
+        Assert.Equal(0, _confirmations);
+
+        await held.DisposeAsync();
+        IFenced handle = await waiting.WaitAsync(Hang.Limit);
+
+        Assert.Equal((1, SafeAfterConfirmation), (_confirmations, handle.SafeFor));
+        await AdvanceAsync(Heartbeat);
+        Assert.Equal((2, SafeAfterConfirmation), (_confirmations, handle.SafeFor));
+
+        async Task<IFenced> WaitAsync() => kind switch
+        {
+            "lock" => await _waiter.CreateLock(Path).AcquireAsync(),
+            "read" => await _waiter.CreateReaderWriterLock(Path).AcquireReadLockAsync(),
+            _ => await candidate.WaitForLeadershipAsync(),
+        };
+    }
+
+    [Fact]
+    public async Task A_quick_handover_needs_no_confirmation_and_keeps_the_deadline_of_the_create()
+    {
+        await AdvanceAsync(Heartbeat * 2);
+        (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 0);
+        await AdvanceAsync(Heartbeat / 2);
+
+        await held.DisposeAsync();
+        IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
+
+        Assert.Equal((0, SafeAfterConfirmation - (Heartbeat / 2)), (_confirmations, handle.SafeFor));
+        _proxy.BlackHole();
+        _clock.Advance(handle.SafeFor);
+        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+    }
+
+    [Fact]
+    public async Task A_waiter_whose_confirmation_is_not_answered_gets_no_handle()
+    {
+        (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
+        SessionInfo first = _waiter.Session;
+        _stallsConfirmation = true;
+
+        await held.DisposeAsync();
+        await _confirming.Task.WaitAsync(Hang.Limit);
+        _clock.Advance(first.Timeout);
+        await RecipeWorld.UntilCancelledAsync(first.Lost);
+
+        Assert.False(waiting.IsCompleted);
+        _stallsConfirmation = false;
+        _proxy.Heal();
+        IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
+        Assert.NotEqual(first.Id, _waiter.Session.Id);
+        Assert.True(await handle.ConfirmAsync());
+    }
+
+    [Fact]
+    public async Task A_waiter_whose_znode_is_deleted_during_the_confirmation_queues_again()
+    {
+        (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
+        _stallsConfirmation = true;
+        await held.DisposeAsync();
+        await _confirming.Task.WaitAsync(Hang.Limit);
+
+        await _holder.DeleteAsync($"{Path}/{Assert.Single(await RecipeWorld.ChildrenAsync(_holder, Path))}");
+        IDistributedLockHandle next = await _holder.CreateLock(Path).AcquireAsync();
+        _stallsConfirmation = false;
+        _proxy.Heal();
+        await RecipeWorld.UntilChildrenAsync(_holder, Path, 2);
+
+        Assert.False(waiting.IsCompleted);
+        await next.DisposeAsync();
+        Assert.True((await waiting.WaitAsync(Hang.Limit)).FencingToken > next.FencingToken);
+    }
+
+    [Fact]
+    public async Task Detach_is_refused_during_a_wait_and_allowed_after_the_release()
+    {
+        (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
+
+        Task detaching = _waiter.DetachAsync().AsTask();
+        await _clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(2));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => detaching.WaitAsync(Hang.Limit));
+
+        Assert.Equal(0, _confirmations);
+        await held.DisposeAsync();
+        await (await waiting.WaitAsync(Hang.Limit)).DisposeAsync();
+        Assert.NotNull(await _waiter.DetachAsync());
+    }
+
+    /// <summary>Returns the server's connection string.</summary>
+    protected abstract Task<string> StartServerAsync();
+
+    private async Task<(IDistributedLockHandle Held, Task<IDistributedLockHandle> Waiting)> QueueAsync(int heartbeats)
+    {
+        IDistributedLockHandle held = await _holder.CreateLock(Path).AcquireAsync();
+        Task<IDistributedLockHandle> waiting = _waiter.CreateLock(Path).AcquireAsync().AsTask();
+        await WaitInQueueAsync(heartbeats);
+        return (held, waiting);
+    }
+
+    private async Task WaitInQueueAsync(int heartbeats)
+    {
+        await RecipeWorld.UntilChildrenAsync(_waiter, Path, 2);
+        for (int i = 0; i < heartbeats; i++)
+            await AdvanceAsync(Heartbeat);
+    }
+
+    /// <summary>A due heartbeat is sent with the first read at the latest, so it has been answered when the second one returns.</summary>
+    private async Task AdvanceAsync(TimeSpan time)
+    {
+        _clock.Advance(time);
+        await _waiter.ExistsAsync(Path);
+        await _waiter.ExistsAsync(Path);
+    }
+
+    private FrameVerdict Record(ProxiedFrame frame)
+    {
+        if (frame is not { Direction: FrameDirection.ToServer, Number: > 1 } || RawClient.ReadRecord<RequestHeader>(frame.Body.Span).Type != OpCode.Multi)
+            return FrameVerdict.Forward;
+
+        Interlocked.Increment(ref _confirmations);
+        if (_stallsConfirmation)
+        {
+            _proxy.BlackHole(FrameDirection.ToClient);
+            _confirming.TrySetResult();
+        }
+
+        return FrameVerdict.Forward;
+    }
+}
+
+public sealed class WaiterOnServerTests : WaiterContract
+{
+    private EmbeddedServer? _server;
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        await _server!.DisposeAsync();
+    }
+
+    protected override async Task<string> StartServerAsync() => (_server = await Frozen.StartServerAsync()).ConnectionString;
+}
