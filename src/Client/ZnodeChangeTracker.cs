@@ -15,13 +15,14 @@ public sealed class ZnodeChangeTracker : IDisposable, IWatchListener
     private readonly WatchedReads _reads;
     private readonly ZnodePath[] _roots;
     private readonly Action _onChange;
+    private readonly int _history;
     private readonly Lock _gate = new();
 
     /// <summary>Server paths. Null after changes may have been missed.</summary>
     private HashSet<string>? _changed = new(StringComparer.Ordinal);
 
     private ZnodeChangeTracker(WatchedReads reads, ZnodePath[] roots, Action onChange) =>
-        (_reads, _roots, _onChange) = (reads, roots, onChange);
+        (_reads, _roots, _onChange, _history) = (reads, roots, onChange, reads.Validator.History);
 
     /// <summary>Starts tracking. The roots do not have to exist.</summary>
     /// <param name="client">The client whose session sets the watches.</param>
@@ -58,6 +59,24 @@ public sealed class ZnodeChangeTracker : IDisposable, IWatchListener
         }
 
         return [.. taken.Select(_reads.Operations.Paths.FromServer)];
+    }
+
+    /// <summary>Finds the znodes of your copy that did not change between an earlier tracker and this one, by comparing their stats.</summary>
+    /// <remarks>
+    /// Read all other znodes again. List a znode's children unless the result contains as many of them as its new stat counts. The result
+    /// is empty if the servers' data was replaced or restored, or if the earlier tracker belongs to another client.
+    /// </remarks>
+    /// <param name="earlier">The tracker that was valid when you read the znodes. It may be disposed.</param>
+    /// <param name="znodes">The znodes as you last read them.</param>
+    /// <param name="cancellationToken">A token that cancels the reads.</param>
+    /// <returns>The znodes that are readable and unchanged, each with its current stat.</returns>
+    public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> FindUnchangedAsync(
+        ZnodeChangeTracker earlier, IEnumerable<Znode> znodes, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(earlier);
+        ArgumentNullException.ThrowIfNull(znodes);
+        await LeaveContext.Now();
+        return await _reads.Validator.FindUnchangedAsync(earlier._reads == _reads ? znodes : [], earlier._history, cancellationToken);
     }
 
     /// <summary>Stops tracking and removes the watches.</summary>

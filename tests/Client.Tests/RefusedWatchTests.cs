@@ -76,6 +76,8 @@ public sealed class RefusedWatchTests
                     await peer.ReplyAsync(header.Xid, new GetDataResponse([], stat));
                 else if (error == ErrorCode.Ok && header.Type == OpCode.GetChildren2)
                     await peer.ReplyAsync(header.Xid, new GetChildren2Response([], stat));
+                else if (error == ErrorCode.Ok && header.Type == OpCode.MultiRead)
+                    await peer.ReplyAsync(header.Xid, new MultiResponse([new(OpCode.Error, ErrorCode.NoNode), new(OpCode.GetData, Stat: stat)]));
                 else
                     await peer.ReplyAsync(header.Xid, error);
 

@@ -15,6 +15,9 @@ internal sealed class TreeCopy
     /// <summary>The number of znodes.</summary>
     public int Count => _znodes.Count;
 
+    /// <summary>The znodes, in no particular order.</summary>
+    public IEnumerable<Znode> Znodes => _znodes.Values;
+
     /// <summary>
     /// Whether two reads of one path returned different znodes. The creation time is compared too, because zxids are reused after the
     /// servers' data is replaced.

@@ -15,6 +15,9 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
     /// <summary>The paths for which data and child listeners are registered.</summary>
     public ConcurrentDictionary<ZnodePath, bool> Listening { get; } = new();
 
+    /// <summary>Returns the depth of a path under the namespace's root.</summary>
+    public static int Slashes(ZnodePath path) => path.IsRoot ? 0 : path.Value.AsSpan().Count('/');
+
     /// <summary>Returns the depth of a path in the subtree. The root has depth 0.</summary>
     public int DepthOf(ZnodePath path) => Slashes(path) - Slashes(root);
 
@@ -28,8 +31,30 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         ZnodePath from, IWatchListener? listener, Func<ZnodePath, bool> skips, CancellationToken cancellationToken)
     {
         var read = new ConcurrentDictionary<ZnodePath, Znode>();
-        await WalkAsync(from, (path, next) => ReadOneAsync(path, listener, read, next, cancellationToken), skips);
+        await WalkAsync(from, (path, next) => ReadOneAsync(path, known: null, listener, read, next, cancellationToken), skips);
         return read;
+    }
+
+    /// <summary>Reads the whole subtree without setting watches, and skips what <see cref="CopyValidator"/> has found unchanged.</summary>
+    /// <returns>The znodes that exist and are readable.</returns>
+    public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> ReadRestAsync(
+        IReadOnlyDictionary<ZnodePath, Znode> unchanged, CancellationToken cancellationToken)
+    {
+        var read = new ConcurrentDictionary<ZnodePath, Znode>();
+        ILookup<ZnodePath, ZnodePath> children = unchanged.Keys.Where(static path => !path.IsRoot).ToLookup(static path => path.Parent);
+        await WalkAsync(root, VisitAsync, static _ => false);
+        return read;
+
+        Task VisitAsync(ZnodePath path, ConcurrentBag<ZnodePath> next)
+        {
+            if (!unchanged.TryGetValue(path, out Znode? known) || known.Stat.NumChildren != children[path].Count())
+                return ReadOneAsync(path, known, listener: null, read, next, cancellationToken);
+
+            read[path] = known;
+            foreach (ZnodePath child in children[path])
+                next.Add(child);
+            return Task.CompletedTask;
+        }
     }
 
     /// <summary>Visits a subtree level by level. A visit adds the znode's children to the next level.</summary>
@@ -59,10 +84,13 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         }
     }
 
-    private static int Slashes(ZnodePath path) => path.IsRoot ? 0 : path.Value.AsSpan().Count('/');
-
     private async Task ReadOneAsync(
-        ZnodePath path, IWatchListener? listener, ConcurrentDictionary<ZnodePath, Znode> read, ConcurrentBag<ZnodePath> next, CancellationToken cancellationToken)
+        ZnodePath path,
+        Znode? known,
+        IWatchListener? listener,
+        ConcurrentDictionary<ZnodePath, Znode> read,
+        ConcurrentBag<ZnodePath> next,
+        CancellationToken cancellationToken)
     {
         if (listener is not null && !Listening.ContainsKey(path))
         {
@@ -75,8 +103,8 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         {
             bool goesDeeper = DepthOf(path) < maxDepth;
             Task<ZnodeChildren?> children = goesDeeper ? ChildrenAsync(path, listener, cancellationToken) : Task.FromResult<ZnodeChildren?>(null);
-            Task<Znode?> reading = listener is null
-                ? reads.Operations.TryGetAsync(path, cancellationToken).AsTask()
+            Task<Znode?> reading = known is not null ? Task.FromResult<Znode?>(known)
+                : listener is null ? reads.Operations.TryGetAsync(path, cancellationToken).AsTask()
                 : reads.GetAsync(path, cancellationToken).AsTask();
 
             // Await both together, so that neither exception goes unobserved if both fail.

@@ -21,6 +21,7 @@ internal sealed class TreeWatch : WatchPump
     private readonly CancellationTokenSource _ended = new();
     private readonly Lock _dirtyGate = new();
     private HashSet<string> _dirty = new(StringComparer.Ordinal);
+    private int _history;
     private bool _recursive = true;
     private bool _armed;
     private bool _isDisarmed;
@@ -150,8 +151,14 @@ internal sealed class TreeWatch : WatchPump
         // Keep the gap open until the read succeeds, so that a failure repeats the full read instead of reading single paths.
         bool first = !_initialized;
         _gap |= !first;
-        IReadOnlyDictionary<ZnodePath, Znode> read = await _reader.ReadAsync(_root, _recursive ? null : this, static _ => false, cancellationToken);
+        int history = _reads.Validator.History;
+
+        // The recursive watch is set before these reads, so it reports whatever they miss. One-shot watches need a read of every znode.
+        IReadOnlyDictionary<ZnodePath, Znode> read = _recursive
+            ? await _reader.ReadRestAsync(await _reads.Validator.FindUnchangedAsync(_copy.Znodes, _history, cancellationToken), cancellationToken)
+            : await _reader.ReadAsync(_root, this, static _ => false, cancellationToken);
         _copy.ReplaceAll(read, _delivery.Add);
+        _history = history;
         if (first || _gap)
             _delivery.Add(new(first ? TreeChangeKind.Initialized : TreeChangeKind.Resynced, _root, null, null));
         _initialized = true;

@@ -77,6 +77,9 @@ internal sealed class WatchedReads(ZnodeOperations operations)
     /// <summary>The session's I/O loop.</summary>
     public SessionLoop Loop => operations.Loop;
 
+    /// <summary>Compares copies of subtrees with the server.</summary>
+    public CopyValidator Validator { get; } = new(operations);
+
     /// <summary>Reads a znode, or returns null if it is absent. Sets a data watch in both cases.</summary>
     public async ValueTask<Znode?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
     {

@@ -22,6 +22,7 @@ internal sealed class ConfigurationLoader(
     private readonly ConcurrentQueue<ManualResetEventSlim> _requests = new();
     private readonly List<ManualResetEventSlim> _served = [];
     private readonly CancellationTokenSource _stop = new();
+    private readonly SubtreeCopy _copy = new();
     private volatile ICoordinationClient? _client;
     private ISubtreeReader? _reader;
     private int _isRunning;
@@ -96,6 +97,7 @@ internal sealed class ConfigurationLoader(
         finally
         {
             CloseReader();
+            _copy.Clear();
         }
     }
 
@@ -135,7 +137,7 @@ internal sealed class ConfigurationLoader(
 
     private async Task<ISubtreeReader> OpenReaderAsync(ICoordinationClient client, CancellationToken stop) =>
         client is CoordinationClient tracked && await ZnodeChangeTracker.TryStartAsync(tracked, roots, Wake, stop) is { } tracker
-            ? new IncrementalSubtreeReader(client, roots, tracker)
+            ? new IncrementalSubtreeReader(client, roots, tracker, _copy)
             : new RescanningSubtreeReader(client, roots, source.Time, Wake, provider.Fail);
 
     private void CloseReader()

@@ -12,8 +12,9 @@ namespace Coordination.Recipes;
 /// <param name="client">The client.</param>
 /// <param name="roots">The roots, none under another.</param>
 /// <param name="tracker">The tracker of the roots, which the reader disposes.</param>
-internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IReadOnlyList<ZnodePath> roots, ZnodeChangeTracker tracker)
-    : ISubtreeReader
+/// <param name="copy">What earlier readers of the same roots have read. This reader keeps it up to date.</param>
+internal sealed class IncrementalSubtreeReader(
+    ICoordinationClient client, IReadOnlyList<ZnodePath> roots, ZnodeChangeTracker tracker, SubtreeCopy? copy = null) : ISubtreeReader
 {
     private const int MaxInFlight = 256;
 
@@ -47,6 +48,8 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
     public async Task<SubtreeChanges?> TryReadAsync(bool everything, CancellationToken cancellationToken)
     {
         CollectChanges();
+        if (everything)
+            copy?.Clear();
         if (!IsBroken && (everything || !_hasReadAll))
             await ReadAllAsync(cancellationToken);
 
@@ -71,6 +74,7 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
 
         var changes = new SubtreeChanges(_read, _isComplete);
         (_read, _isComplete) = ([], false);
+        copy?.Apply(changes, tracker);
         return changes;
     }
 
@@ -84,16 +88,20 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
         CollectChanges();
         _pending.Clear();
         (_read, _isComplete, _hasReadAll) = ([], true, true);
+        IReadOnlyDictionary<ZnodePath, Znode> unchanged = await (copy ?? new()).FindUnchangedAsync(tracker, cancellationToken);
+        ILookup<ZnodePath, ZnodePath> children = unchanged.Keys.Where(static path => !path.IsRoot).ToLookup(static path => path.Parent);
         for (ZnodePath[] level = [.. roots]; level.Length > 0;)
         {
             if (SubtreeSnapshot.SizeError(_read.Count + level.Length, roots[0]) is { } tooLarge)
                 throw tooLarge;
 
-            await ReadEachAsync(level, cancellationToken);
+            foreach (ZnodePath path in level.Where(unchanged.ContainsKey))
+                _read[path] = unchanged[path];
+            await ReadEachAsync([.. level.Where(path => !unchanged.ContainsKey(path))], cancellationToken);
             List<ZnodePath> next = [];
             foreach (ZnodePath[] parents in level.Where(path => _read[path] is { Stat.NumChildren: > 0 }).Chunk(MaxInFlight))
             {
-                ZnodePath[][] lists = await Task.WhenAll(parents.Select(parent => ListAsync(parent, cancellationToken)));
+                ZnodePath[][] lists = await Task.WhenAll(parents.Select(ChildrenAsync));
                 next.AddRange(lists.SelectMany(static list => list).Where(static path => !RolloutPaths.IsReserved(path)));
             }
 
@@ -101,6 +109,10 @@ internal sealed class IncrementalSubtreeReader(ICoordinationClient client, IRead
         }
 
         CollectChanges();
+
+        Task<ZnodePath[]> ChildrenAsync(ZnodePath parent) => unchanged.GetValueOrDefault(parent)?.Stat.NumChildren == children[parent].Count()
+            ? Task.FromResult(children[parent].ToArray())
+            : ListAsync(parent, cancellationToken);
     }
 
     private async Task ReadEachAsync(ZnodePath[] paths, CancellationToken cancellationToken)

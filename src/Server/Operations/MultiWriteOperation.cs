@@ -170,9 +170,16 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
             return ErrorCode.MarshallingError;
 
         long room = Math.Min(MaxReply, caller.ReplyRoom);
-        for (int i = 0; i < operations.Count; i++)
+        bool omitsValues = operations is [{ Type: OpCode.GetData, Path: StatOnlyReads.OptInPath }, ..];
+        if (omitsValues)
         {
-            room -= AnswerOne(operations[i], state, caller, room, ref reply);
+            new MultiHeader(OpCode.GetData, Done: false, Error: 0).Write(ref reply);
+            new GetDataResponse([], default).Write(ref reply);
+        }
+
+        for (int i = omitsValues ? 1 : 0; i < operations.Count; i++)
+        {
+            room -= AnswerOne(operations[i], state, caller, room, omitsValues, ref reply);
             if (room < 0)
                 return ErrorCode.BadArguments;
         }
@@ -182,7 +189,7 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
     }
 
     /// <returns>The approximate size in bytes, which exceeds <c>room</c> if the result does not fit.</returns>
-    private static long AnswerOne(in MultiOperation operation, CommittedState state, ICaller caller, long room, ref JuteWriter reply)
+    private static long AnswerOne(in MultiOperation operation, CommittedState state, ICaller caller, long room, bool omitsValue, ref JuteWriter reply)
     {
         ErrorCode error = GetDataOperation.Find(operation.Path, state, caller, out Znode znode);
         if (error != ErrorCode.Ok)
@@ -196,8 +203,9 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
         if (operation.Type == OpCode.GetChildren)
             return GetChildrenOperation.WriteNames(znode, room, ref reply);
 
-        znode.Data.Write(ref reply);
+        ZnodeData data = omitsValue ? default : znode.Data;
+        data.Write(ref reply);
         znode.ToWireStat().Write(ref reply);
-        return ZnodeStat.Size + znode.Data.Length;
+        return ZnodeStat.Size + data.Length;
     }
 }

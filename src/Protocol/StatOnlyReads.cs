@@ -1,0 +1,11 @@
+namespace Coordination.Protocol;
+
+/// <summary>
+/// An extension that reads many stats in one request. If a <c>multiRead</c> starts with a <c>getData</c> for <see cref="OptInPath"/>, a
+/// Coordination server answers that read with success and omits the values of the others. Other servers report no such znode and send them.
+/// </summary>
+internal static class StatOnlyReads
+{
+    /// <summary>The path that a client reads to ask for the extension. No znode has to exist there.</summary>
+    public const string OptInPath = "/zookeeper/coordination/stat-only-reads";
+}
