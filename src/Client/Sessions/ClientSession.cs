@@ -66,14 +66,23 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     /// <summary>Whether any caller, such as a lock holder, depends on the session.</summary>
     public bool Held { get; private set; }
 
+    /// <summary>What callers need from the session.</summary>
+    public SessionDemand Demand { get; private set; }
+
     private bool MayBeReadOnly => allowReadOnly && Id == 0;
 
-    private TimeSpan HeartbeatInterval => Timeout / 5;
+    private TimeSpan HeartbeatInterval => HeartbeatIntervalFor(Timeout);
 
-    private TimeSpan ReplyTimeout => Timeout / 2;
+    private TimeSpan ReplyTimeout => ReplyTimeoutFor(Timeout);
 
     /// <summary>The send time of the latest quorum heartbeat or quorum-confirmed request, whichever is later.</summary>
     private TimeSpan QuorumAskedAt => Deadline.ConfirmedAt > _lastProbe ? Deadline.ConfirmedAt : _lastProbe;
+
+    /// <summary>Returns the time between two heartbeats.</summary>
+    public static TimeSpan HeartbeatIntervalFor(TimeSpan timeout) => timeout / 5;
+
+    /// <summary>Returns the time without a response after which a connection is dropped.</summary>
+    public static TimeSpan ReplyTimeoutFor(TimeSpan timeout) => timeout / 2;
 
     /// <summary>Adopts another client's session, and assumes that it was alive at <c>now</c>.</summary>
     public void Adopt(SessionTicket ticket, TimeSpan now)
@@ -253,6 +262,15 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
     /// <summary>Records that the client is permanently closed.</summary>
     public void Close() => State = SessionState.Closed;
+
+    /// <summary>Records what callers need from the session.</summary>
+    public void Require(SessionDemand demand, TimeSpan now)
+    {
+        Demand = demand;
+        Hold(demand >= SessionDemand.Held, now);
+        if (demand == SessionDemand.Confirmed)
+            Deadline.Enforce();
+    }
 
     /// <summary>Records whether any caller depends on the session.</summary>
     public void Hold(bool held, TimeSpan now)

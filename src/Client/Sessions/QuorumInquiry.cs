@@ -17,15 +17,16 @@ internal sealed class QuorumInquiry(SessionLoop loop, TimeSpan? maxAge)
     private TimeSpan MaxAge => maxAge ?? TimeSpan.FromTicks(Math.Max(LeastAge.Ticks, loop.Publisher.Session.Timeout.Ticks / 3));
 
     /// <summary>Sends a check unless one is in flight or a recent confirmation exists.</summary>
+    /// <param name="within">How old a confirmation may be for this caller, or null for the configured age.</param>
     /// <returns>A task that completes when the response arrives or the connection is lost. It has no timeout.</returns>
-    public Task<QuorumAnswer> AskAsync()
+    public Task<QuorumAnswer> AskAsync(TimeSpan? within = null)
     {
         lock (_gate)
         {
             // Order matters: once the last check is seen as complete, its confirmation is visible here.
             if (_question is { Answered.IsCompleted: false } asked)
                 return asked.Answered;
-            if (loop.Publisher.WasConfirmedWithin(MaxAge))
+            if (loop.Publisher.WasConfirmedWithin(within ?? MaxAge))
                 return Known;
 
             _question = new();

@@ -116,6 +116,9 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
         _confirmedSinceHeld = false;
     }
 
+    /// <summary>Records that a caller already relies on <see cref="SafeUntil"/>, so the current hold gets no time for a confirmation.</summary>
+    public void Enforce() => _confirmedSinceHeld = true;
+
     private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;

@@ -26,7 +26,7 @@ internal sealed partial class SessionDriver(
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     // System waits pause while the machine is suspended, but the session deadline does not. Starting to hold a session does not wake the
-    // thread to apply this limit; the response that the caller awaits does.
+    // thread to apply this limit; the response that the caller awaits does. A reservation becomes a hold without one, so it counts too.
     private static readonly TimeSpan MaxWaitWhileHeld = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
@@ -56,16 +56,16 @@ internal sealed partial class SessionDriver(
     private bool CanCloseGracefully => _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
 
     /// <summary>Runs one iteration: timers, connecting, reading and writing.</summary>
-    /// <param name="isHeld">Whether a caller depends on the session.</param>
+    /// <param name="demand">What callers need from the session.</param>
     /// <param name="hasJustRead">Whether the socket was read a moment ago, so that a read is useful only if a response is due.</param>
     /// <returns>False if the client is closed.</returns>
-    public bool Step(bool isHeld, bool hasJustRead)
+    public bool Step(SessionDemand demand, bool hasJustRead)
     {
         if (session.State == SessionState.Closed)
             return false;
 
         TimeSpan now = _clock.Now;
-        session.Hold(isHeld, now);
+        session.Require(demand, now);
         CheckDeadline(now);
         connector.RunTimers();
         if (!_isClosing || CanCloseGracefully)
@@ -88,7 +88,7 @@ internal sealed partial class SessionDriver(
 
     /// <summary>Sends queued requests on a caller's thread, and does nothing else.</summary>
     /// <returns>False if the I/O thread must run before <paramref name="nextIterationAt"/>.</returns>
-    public bool TrySendNow(RequestInbox inbox, bool isHeld, TimeSpan nextIterationAt)
+    public bool TrySendNow(RequestInbox inbox, SessionDemand demand, TimeSpan nextIterationAt)
     {
         if (_connection is not { Stage: ConnectionStage.Established, WantsWrite: false } connection || _isClosing
             || requests.HasQueued || requests.InFlight > MaxInFlightForCallers)
@@ -97,7 +97,7 @@ internal sealed partial class SessionDriver(
         }
 
         TimeSpan now = _clock.Now;
-        session.Hold(isHeld, now);
+        session.Require(demand, now);
         if (session.DeadlinePassed(now) || session.ConnectionIsDead(now) || !inbox.TryDrainRequests(requests))
             return false;
 
@@ -110,7 +110,7 @@ internal sealed partial class SessionDriver(
     public TimeSpan NextDue()
     {
         TimeSpan now = _clock.Now;
-        TimeSpan next = connector.NextDue(now, now + (session.Held ? MaxWaitWhileHeld : MaxWait));
+        TimeSpan next = connector.NextDue(now, now + (session.Demand == SessionDemand.None ? MaxWait : MaxWaitWhileHeld));
         if (IsEstablished)
             next = Durations.Min(next, session.NextWhileConnected());
         else

@@ -1,15 +1,16 @@
 namespace Coordination.Client;
 
-/// <summary>Counts as a caller that depends on the session until it is disposed.</summary>
+/// <summary>Counts as a caller with a demand on the session until it is disposed.</summary>
 internal sealed class SessionHold : IDisposable
 {
+    private readonly SessionDemand _demand;
     private SessionLoop? _loop;
 
-    public SessionHold(SessionLoop loop)
+    public SessionHold(SessionLoop loop, SessionDemand demand)
     {
-        _loop = loop;
-        loop.ChangeHolds(1);
+        (_loop, _demand) = (loop, demand);
+        loop.ChangeHolds(demand, 1);
     }
 
-    public void Dispose() => Interlocked.Exchange(ref _loop, null)?.ChangeHolds(-1);
+    public void Dispose() => Interlocked.Exchange(ref _loop, null)?.ChangeHolds(_demand, -1);
 }

@@ -47,10 +47,17 @@ internal sealed partial class SessionLoop
         }
     }
 
-    /// <summary>Adds 1 or -1 to the number of callers that depend on the session.</summary>
-    public void ChangeHolds(int change)
+    /// <summary>
+    /// Adds 1 or -1 to the number of callers with a demand. A caller counts at every level up to its own, so that a reader of one counter
+    /// cannot miss it while it changes levels.
+    /// </summary>
+    public void ChangeHolds(SessionDemand demand, int change)
     {
-        if (Interlocked.Add(ref _holds, change) == 0)
+        if (demand >= SessionDemand.Confirmed)
+            Interlocked.Add(ref _confirmedHolds, change);
+        if (demand >= SessionDemand.Held)
+            Interlocked.Add(ref _holds, change);
+        if (Interlocked.Add(ref _reservations, change) == 0)
             Volatile.Read(ref _holdsReleased)?.TrySetResult();
         SendOrWake();
     }
@@ -60,7 +67,7 @@ internal sealed partial class SessionLoop
     {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _holdsReleased, released);
-        if (!IsHeld)
+        if (!IsReserved)
             return;
         await released.Task.WaitAsync(HoldReleaseTimeout, Time.Timeouts)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -91,7 +98,7 @@ internal sealed partial class SessionLoop
         // Runs under the I/O lock, so it sees every current hold on the session, and no later request is sent.
         void Detach()
         {
-            if (IsHeld && _session.State != SessionState.Closed)
+            if (IsReserved && _session.State != SessionState.Closed)
             {
                 detached.SetException(new InvalidOperationException(
                     "Cannot detach the session while a lock, lease or leadership term is held or awaited, or HoldSession is in effect. "
@@ -116,7 +123,7 @@ internal sealed partial class SessionLoop
             bool isDone = false;
             try
             {
-                isDone = _driver.TrySendNow(_inbox, IsHeld, _nextIterationAt) && _completions.IsEmpty;
+                isDone = _driver.TrySendNow(_inbox, Demand, _nextIterationAt) && _completions.IsEmpty;
             }
             catch (Exception e)
             {

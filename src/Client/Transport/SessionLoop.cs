@@ -30,7 +30,9 @@ internal sealed partial class SessionLoop
     private readonly Connector _connector;
     private readonly SessionDriver _driver;
     private readonly ITimer? _advances;
+    private int _reservations;
     private int _holds;
+    private int _confirmedHolds;
     private TaskCompletionSource? _holdsReleased;
     private TimeSpan _nextIterationAt;
     private ExceptionDispatchInfo? _callerFailure;
@@ -80,9 +82,14 @@ internal sealed partial class SessionLoop
     /// <summary>Completes when the I/O thread has ended.</summary>
     public Task Ended => _ended.Task;
 
-    private bool IsHeld => Volatile.Read(ref _holds) > 0;
+    private bool IsReserved => Volatile.Read(ref _reservations) > 0;
 
-    private bool HasWork => IsHeld != _session.Held || !_inbox.IsEmpty;
+    private SessionDemand Demand => Volatile.Read(ref _confirmedHolds) > 0 ? SessionDemand.Confirmed
+        : Volatile.Read(ref _holds) > 0 ? SessionDemand.Held
+        : IsReserved ? SessionDemand.Reserved
+        : SessionDemand.None;
+
+    private bool HasWork => Demand != _session.Demand || !_inbox.IsEmpty;
 
     /// <summary>Starts the I/O thread, unless it has started or the client is closed.</summary>
     public void Start(ServerList servers) => _inbox.Start(() =>
@@ -150,7 +157,7 @@ internal sealed partial class SessionLoop
             _inbox.Drain(_requests);
 
             // The wait is not announced after the last iteration, so that no caller sends. End rejects the requests that remain.
-            if (!_driver.Step(IsHeld, _completions.TakeJustRead()))
+            if (!_driver.Step(Demand, _completions.TakeJustRead()))
                 return false;
 
             if (!_completions.Prepare(_requests.InFlight))

@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Ownership of a lock or leadership by a contender at the front of its queue. It owns a <see cref="ICoordinationClient.HoldSession"/>
-/// handle from before the contender's create until its delete, because the session deadline is reliable only while such a handle exists.
+/// Ownership of a lock or leadership by a contender at the front of its queue. It holds the session (see
+/// <see cref="ICoordinationClient.HoldSession"/>) until the contender's delete, because the session deadline is reliable only during a hold.
 /// </summary>
 internal sealed class Hold : IFenced, IAsyncDisposable
 {
@@ -85,7 +85,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     /// <summary>
     /// Takes ownership for a contender that is no longer blocked, or returns null if its session is lost or no longer current. The result
-    /// owns <c>sessionKept</c>, which the caller must have obtained before it created the contender.
+    /// owns <c>sessionKept</c>, which must come from <see cref="SessionReservation.TryHold"/> or date from before the contender's create.
     /// </summary>
     public static Hold? TryBegin(
         RecipeContext context, ContenderQueue queue, Contender contender, HoldPolicy policy, string recipe, IDisposable sessionKept)

@@ -43,27 +43,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)
     {
-        IDisposable sessionKept = context.Client.HoldSession();
-        Hold? hold = null;
-        try
-        {
-            return hold = await ContendAsync(acquisition, limit, position, mayReturn, sessionKept, cancellationToken);
-        }
-        finally
-        {
-            if (hold is null)
-                sessionKept.Dispose();
-        }
-    }
-
-    private async Task<Hold?> ContendAsync(
-        Acquisition acquisition,
-        WaitLimit limit,
-        IProgress<int>? position,
-        bool mayReturn,
-        IDisposable sessionKept,
-        CancellationToken cancellationToken)
-    {
+        // A waiter protects nothing, so it needs no quorum heartbeats. Other implementations of the client can only hold the session.
+        using IDisposable waiting = context.Client is CoordinationClient own ? own.ReserveSession() : context.Client.HoldSession();
         int failures = 0;
         while (true)
         {
@@ -89,24 +70,49 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
             Contender contender = arrival.Contender;
             Hold? hold = null;
+            IDisposable? sessionKept = null;
             try
             {
                 Turn turn = await (position is null && (WhileWaiting is null || arrival.Look is { Place.Ahead: 0 })
                     ? Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken)
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
+                while (turn == Turn.First && waiting is SessionReservation reservation && (sessionKept = reservation.TryHold()) is null)
+                {
+                    // The confirmation can take as long as an outage, so the contender's znode must be seen again after it.
+                    await ConfirmAsync(reservation, limit, cancellationToken);
+                    turn = await Queue.WaitForTurnAsync(new(contender, Look: null), limit, acquisition, cancellationToken);
+                }
+
+                // TryBegin checks the session after the hold began, so the confirmation is one of the contender's own session.
                 if (turn == Turn.First)
-                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept);
+                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept ??= context.Client.HoldSession());
                 if (hold is not null || turn == Turn.Behind)
                     return hold;
             }
             finally
             {
                 if (hold is null)
+                {
                     Queue.Abandon(contender);
+                    sessionKept?.Dispose();
+                }
             }
 
             context.Logger.Reentering(contender.Path);
             await Task.Delay(ShortestDelay, context.Time, cancellationToken);
+        }
+    }
+
+    private async Task ConfirmAsync(SessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await reservation.ConfirmAsync(cancellationToken);
+        }
+        catch (Exception e) when (Patience.IsRefusal(e) && !limit.IsOver)
+        {
+            context.Logger.WaitInterrupted(Queue.Path, e);
+            await limit.PauseAsync(e, context.Time, cancellationToken);
         }
     }
 

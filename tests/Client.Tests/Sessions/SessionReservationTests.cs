@@ -1,0 +1,60 @@
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Client.Tests;
+
+/// <summary>Tests how a reservation becomes a hold on the session.</summary>
+public sealed class SessionReservationTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    /// <summary>The I/O thread can notice a hold long after its caller has checked the confirmation, for example after a pause.</summary>
+    [Fact]
+    public void A_confirmed_hold_gets_no_extra_time_although_pings_were_answered()
+    {
+        TimeSpan start = TimeSpan.FromDays(1);
+        ClientSession session = new(Timeout, TimeSpan.Zero);
+        session.BeginHandshake(start);
+        session.EndHandshake(new(0, (int)Timeout.TotalMilliseconds, 1, new byte[16], false), start);
+        TimeSpan late = session.Deadline.SafeUntil;
+        session.PingAnswered(late, late);
+
+        session.Require(SessionDemand.Held, late);
+        Assert.False(session.DeadlinePassed(late));
+        session.Require(SessionDemand.Confirmed, late);
+        Assert.True(session.DeadlinePassed(late));
+    }
+
+    [Fact]
+    public async Task A_refused_confirmation_yields_no_hold_and_starts_the_deadline()
+    {
+        ObservedTimeProvider clock = new();
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString, clock: clock);
+        Task connecting = client.ConnectAsync(Cancellation).AsTask();
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: (int)Timeout.TotalMilliseconds);
+        await connecting;
+        using SessionReservation reservation = client.ReserveSession();
+        clock.Advance(Timeout / 5);
+        await AnswerAsync(OpCode.Ping, ErrorCode.Ok);
+        Assert.Null(reservation.TryHold());
+
+        Task confirming = reservation.ConfirmAsync(Cancellation).AsTask();
+        await AnswerAsync(OpCode.Multi, ErrorCode.NotReadOnly);
+
+        Assert.Equal(ErrorCode.NotReadOnly, (await Assert.ThrowsAsync<CoordinationException>(() => confirming)).Code);
+        Assert.Null(reservation.TryHold());
+
+        // Only a held session sends quorum heartbeats.
+        await AnswerAsync(OpCode.Multi, ErrorCode.NotReadOnly);
+
+        async Task AnswerAsync(OpCode expected, ErrorCode error)
+        {
+            RequestHeader header = ScriptedServer.Peer.Parse<RequestHeader>(await peer.ReadFrameAsync().WaitAsync(Hang.Limit, Cancellation));
+            Assert.Equal(expected, header.Type);
+            await peer.ReplyAsync(header.Xid, error);
+        }
+    }
+}
