@@ -127,8 +127,9 @@ public abstract class WaiterContract : IAsyncLifetime
         await RecipeWorld.UntilChildrenAsync(_holder, Path, 2);
 
         Assert.False(waiting.IsCompleted);
+        long earlier = next.FencingToken;
         await next.DisposeAsync();
-        Assert.True((await waiting.WaitAsync(Hang.Limit)).FencingToken > next.FencingToken);
+        Assert.True((await waiting.WaitAsync(Hang.Limit)).FencingToken > earlier);
     }
 
     [Fact]
