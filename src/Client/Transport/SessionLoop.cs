@@ -33,7 +33,9 @@ internal sealed class SessionLoop
     private readonly Connector _connector;
     private readonly SessionDriver _driver;
     private readonly ITimer? _advances;
+    private int _reservations;
     private int _holds;
+    private int _confirmedHolds;
     private TaskCompletionSource? _holdsReleased;
     private TimeSpan _nextIterationAt;
     private ExceptionDispatchInfo? _callerFailure;
@@ -83,9 +85,14 @@ internal sealed class SessionLoop
     /// <summary>Completes when the I/O thread has ended.</summary>
     public Task Ended => _ended.Task;
 
-    private bool IsHeld => Volatile.Read(ref _holds) > 0;
+    private bool IsReserved => Volatile.Read(ref _reservations) > 0;
 
-    private bool HasWork => IsHeld != _session.Held || !_inbox.IsEmpty;
+    private SessionDemand Demand => Volatile.Read(ref _confirmedHolds) > 0 ? SessionDemand.Confirmed
+        : Volatile.Read(ref _holds) > 0 ? SessionDemand.Held
+        : IsReserved ? SessionDemand.Reserved
+        : SessionDemand.None;
+
+    private bool HasWork => Demand != _session.Demand || !_inbox.IsEmpty;
 
     /// <summary>Starts the I/O thread, unless it has started or the client is closed.</summary>
     public void Start(ServerList servers) => _inbox.Start(() =>
@@ -153,7 +160,7 @@ internal sealed class SessionLoop
             _inbox.Drain(_requests);
 
             // The wait is not announced after the last iteration, so that no caller sends. End rejects the requests that remain.
-            if (!_driver.Step(IsHeld, _completions.TakeJustRead()))
+            if (!_driver.Step(Demand, _completions.TakeJustRead()))
                 return false;
 
             if (!_completions.Prepare(_requests.InFlight))
@@ -250,10 +257,17 @@ internal sealed class SessionLoop
         }
     }
 
-    /// <summary>Adds 1 or -1 to the number of callers that depend on the session.</summary>
-    public void ChangeHolds(int change)
+    /// <summary>
+    /// Adds 1 or -1 to the number of callers with a demand. A caller counts at every level up to its own, so that a reader of one counter
+    /// cannot miss it while it changes levels.
+    /// </summary>
+    public void ChangeHolds(SessionDemand demand, int change)
     {
-        if (Interlocked.Add(ref _holds, change) == 0)
+        if (demand >= SessionDemand.Confirmed)
+            Interlocked.Add(ref _confirmedHolds, change);
+        if (demand >= SessionDemand.Held)
+            Interlocked.Add(ref _holds, change);
+        if (Interlocked.Add(ref _reservations, change) == 0)
             Volatile.Read(ref _holdsReleased)?.TrySetResult();
         SendOrWake();
     }
@@ -263,7 +277,7 @@ internal sealed class SessionLoop
     {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _holdsReleased, released);
-        if (!IsHeld)
+        if (!IsReserved)
             return;
         await released.Task.WaitAsync(HoldReleaseTimeout, Time.Timeouts)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -294,7 +308,7 @@ internal sealed class SessionLoop
         // Runs under the I/O lock, so it sees every current hold on the session, and no later request is sent.
         void Detach()
         {
-            if (IsHeld && _session.State != SessionState.Closed)
+            if (IsReserved && _session.State != SessionState.Closed)
             {
                 detached.SetException(new InvalidOperationException(
                     "Cannot detach the session while a lock, lease or leadership term is held or awaited, or HoldSession is in effect. "
@@ -319,7 +333,7 @@ internal sealed class SessionLoop
             bool isDone = false;
             try
             {
-                isDone = _driver.TrySendNow(_inbox, IsHeld, _nextIterationAt) && _completions.IsEmpty;
+                isDone = _driver.TrySendNow(_inbox, Demand, _nextIterationAt) && _completions.IsEmpty;
             }
             catch (Exception e)
             {
