@@ -24,7 +24,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     public List<(ZnodePath Path, Acl[] Acl)> Acls { get; } = [];
 
     /// <summary>The sequence counters that must pass the restored names, including those of an earlier, interrupted run.</summary>
-    public SequenceCounters Counters { get; } = new();
+    public SequenceCounters Counters { get; } = new(maxSteps: 10_000_000);
 
     /// <summary>Existing znodes that differ and are overwritten.</summary>
     public List<ZnodePath> Overwritten { get; } = [];

@@ -11,15 +11,14 @@ namespace Coordination.Cli.Znodes;
 /// without advancing the counter, so it would fail forever. The protocol cannot set a counter, but each created child advances it. So
 /// transactions create and delete a child repeatedly, which works on any server and leaves nothing behind.
 /// </summary>
-internal sealed class SequenceCounters
+/// <param name="maxSteps">The limit for all counters together. Each step takes about 100 bytes of log on every member.</param>
+internal sealed class SequenceCounters(long maxSteps)
 {
     /// <summary>The length of a sequence number.</summary>
     public const int Digits = 10;
 
     private const string SkipName = "--no-counters";
 
-    // Each step takes about 100 bytes of log on every member.
-    private const long MaxSteps = 10_000_000;
     private const int TransactionBytes = 128 * 1024;
     private const int TransactionsInFlight = 4;
 
@@ -60,28 +59,25 @@ internal sealed class SequenceCounters
     /// <summary>The znodes under which <see cref="RaiseAsync"/> creates and deletes a child.</summary>
     public HashSet<ZnodePath> Parents() => [.. _behind.Select(static counter => counter.Parent)];
 
-    /// <summary>Refuses work that is too expensive, or drops it if the user asked for that.</summary>
+    /// <summary>Reports the work, and drops what is too expensive or what the user does not want.</summary>
     public void Confirm(Invocation call, bool skips)
     {
-        if (_behind.Count == 0)
-            return;
+        _behind.Sort(static (a, b) => a.Steps.CompareTo(b.Steps));
+        long allowed = skips ? 0 : maxSteps;
+        int raised = _behind.TakeWhile(counter => (allowed -= counter.Steps) >= 0).Count();
+        if (raised < _behind.Count)
+        {
+            call.Output.Warning(
+                (skips ? "" : $"Sequence counters are raised by at most {maxSteps:N0} in total. ")
+                + $"New sequential znodes can collide with existing ones, and then fail until those are deleted, under: {Names(_behind[raised..])}");
+            _behind.RemoveRange(raised, _behind.Count - raised);
+        }
 
-        string parents = ZnodeOptions.Some([.. _behind.OrderByDescending(static counter => counter.Steps).Select(static counter => counter.Parent.Value)]);
-        if (skips)
-        {
-            call.Output.Warning($"New sequential znodes can collide with existing ones, and then fail until those are deleted, under: {parents}");
-            _behind.Clear();
-        }
-        else if (Steps > MaxSteps)
-        {
-            throw CliException.Usage(
-                $"The sequence counters of {parents} must advance by {Steps:N0} to pass the numbers of their children, and the limit is "
-                + $"{MaxSteps:N0}. Nothing was changed. Pass {SkipName}, and delete those children before you add sequential ones.");
-        }
-        else
-        {
-            call.Output.Note($"Sequence counters must advance by {Steps:N0} to pass the numbers of existing children, under: {parents}");
-        }
+        if (raised > 0)
+            call.Output.Note($"Sequence counters must advance by {Steps:N0} to pass the numbers of existing children, under: {Names(_behind)}");
+
+        static string Names(List<(ZnodePath Parent, long Steps)> counters) =>
+            ZnodeOptions.Some([.. counters.Select(static counter => counter.Parent.Value)]);
     }
 
     /// <summary>Raises the counters. Call it after the writes, because the server deletes a container that is left without children.</summary>

@@ -26,8 +26,8 @@ internal sealed class ImportPlan
     /// <summary>The znodes that have another value, with their current version.</summary>
     public List<(ExportedZnode Znode, int Version)> Different { get; } = [];
 
-    /// <summary>The sequence counters that must pass the imported names.</summary>
-    public SequenceCounters Counters { get; } = new();
+    /// <summary>The sequence counters that must pass the imported names. The limit is low, because a name may only look sequential.</summary>
+    public SequenceCounters Counters { get; } = new(maxSteps: 1_000_000);
 
     public int Unchanged { get; private set; }
 

@@ -73,16 +73,17 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_counter_that_is_too_expensive_is_refused_before_any_write()
+    public async Task A_counter_past_the_limit_stays_low_with_a_warning_and_the_others_are_raised()
     {
-        const string Export = """{ "znodes": [ { "path": "/queue/item-0900000000" } ] }""";
+        const string Export = """{ "znodes": [ { "path": "/users/0612345678" }, { "path": "/queue/item-0000000020" } ] }""";
         await StartAsync(isApache: false);
-
-        (await _tool.WithInput(Export).RunAsync("import", "-")).Expect(ExitCodes.Usage, "--no-counters");
-        (await _tool.RunAsync("stat", "/queue")).Expect(ExitCodes.NotFound);
 
         (await _tool.WithInput(Export).RunAsync("import", "-", "--no-counters")).Expect(ExitCodes.Success, "can collide");
         Assert.Equal("/queue/item-0000000001", await AddAsync("/queue"));
+
+        (await _tool.WithInput(Export).RunAsync("import", "-")).Expect(ExitCodes.Success, "until those are deleted, under: /users");
+        Assert.Equal("/queue/item-0000000021", await AddAsync("/queue"));
+        Assert.Equal("/users/item-0000000001", await AddAsync("/users"));
     }
 
     private async Task StartAsync(bool isApache)
