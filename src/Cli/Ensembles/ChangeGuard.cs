@@ -15,14 +15,25 @@ internal static class ChangeGuard
     public static async Task RequireSafeAsync(
         Invocation call, QuorumConfiguration current, QuorumConfiguration wanted, CancellationToken cancellationToken)
     {
-        QuorumMember[] before = [.. current.Members.Where(static member => member.IsParticipant)];
-        QuorumMember[] after = [.. wanted.Members.Where(static member => member.IsParticipant)];
-        QuorumMember? changed = after.Except(before).FirstOrDefault();
-        EnsembleStatus status = await AskAsync(call, changed, cancellationToken);
-        if (changed is null && before.Length == after.Length)
-            return;
+        EnsembleStatus status = await AskAsync(call, Voters(wanted).Except(Voters(current)).FirstOrDefault(), cancellationToken);
+        if (await CheckAsync(current, wanted, status, cancellationToken) is { } warning)
+            call.Output.Warning(warning);
+    }
 
-        bool[] answers = await Task.WhenAll(before.Select(voter => IsRunningAsync(voter, status, cancellationToken)));
+    /// <summary>Throws if the change is unsafe, and returns a warning if the tool cannot tell which voters are running.</summary>
+    public static async Task<string?> CheckAsync(
+        QuorumConfiguration current, QuorumConfiguration wanted, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        (QuorumMember[] before, QuorumMember[] after) = (Voters(current), Voters(wanted));
+        QuorumMember? changed = after.Except(before).FirstOrDefault();
+        if (changed is null && before.Length == after.Length)
+            return null;
+
+        // Through a tunnel to one follower, the silence of the others proves nothing, so they count as running.
+        bool isTunnel = status.Leader?.Diagnostics.ContainsKey("in_sync") != true
+            && status.Servers.Count(static server => server.Role != ServerRole.Unreachable) == 1
+            && !await AnyAcceptsAsync(before, cancellationToken);
+        bool[] answers = await Task.WhenAll(before.Select(async voter => isTunnel || await IsRunningAsync(voter, status, cancellationToken)));
         HashSet<long> running = [.. before.Where((_, i) => answers[i]).Select(static voter => voter.Id)];
         int spareBefore = running.Count - Majority(before);
 
@@ -30,7 +41,7 @@ internal static class ChangeGuard
         if (changed is not null
             && (!current.IsParticipant(changed.Id) || current.Find(changed.Id)!.Addresses[0].Host != changed.Addresses[0].Host))
         {
-            string? problem = await ExamineAsync(changed, before, status, cancellationToken);
+            string? problem = isTunnel ? null : await ExamineAsync(changed, before, status, cancellationToken);
             if (problem is not null && !current.IsParticipant(changed.Id))
                 throw Refusal(problem);
             _ = problem is null ? running.Add(changed.Id) : running.Remove(changed.Id);
@@ -47,7 +58,14 @@ internal static class ChangeGuard
                     ? $"First start or remove the voters that are not known to follow the leader: {string.Join(", ", missing)}."
                     : "Add another voter first."));
         }
+
+        return isTunnel
+            ? "Only one server can be reached from here, so the tool did not check that the other voters are running. "
+                + "For that check, connect to the leader, or run the tool in the members' network."
+            : null;
     }
+
+    private static QuorumMember[] Voters(QuorumConfiguration list) => [.. list.Members.Where(static member => member.IsParticipant)];
 
     private static int Majority(QuorumMember[] voters) => (voters.Length / 2) + 1;
 
@@ -75,8 +93,7 @@ internal static class ChangeGuard
     {
         // The leader knows a follower by its id, so a wrong address would show only in the next election. A closed port proves nothing
         // if this machine cannot reach the other election ports either.
-        if (!await AcceptsAsync(joining, cancellationToken)
-            && (await Task.WhenAll(voters.Select(voter => AcceptsAsync(voter, cancellationToken)))).Contains(true))
+        if (!await AcceptsAsync(joining, cancellationToken) && await AnyAcceptsAsync(voters, cancellationToken))
         {
             return $"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. "
                 + "Check the address, and start the server first.";
@@ -101,6 +118,9 @@ internal static class ChangeGuard
     private static string? ClientAddressOf(QuorumMember member) => member.ClientAddress is { Port: > 0 } client
         ? (client.IsWildcard ? client with { Host = member.Addresses[0].Host } : client).ToString()
         : null;
+
+    private static async Task<bool> AnyAcceptsAsync(QuorumMember[] voters, CancellationToken cancellationToken) =>
+        (await Task.WhenAll(voters.Select(voter => AcceptsAsync(voter, cancellationToken)))).Contains(true);
 
     private static async Task<bool> AcceptsAsync(QuorumMember member, CancellationToken cancellationToken) =>
         member.Addresses[0] is { Host.Length: > 0, ElectionPort: > 0 and <= IPEndPoint.MaxPort } address

@@ -1,0 +1,47 @@
+using Coordination.Cli.Ensembles;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Tests.Ensembles;
+
+/// <summary>Member changes through a tunnel to one server, as with <c>kubectl port-forward</c>.</summary>
+public sealed class ChangeGuardTests
+{
+    private static readonly EnsembleServer Follower = new() { Address = "localhost:2181", Id = 1, Role = ServerRole.Follower };
+
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(4, 5)]
+    [InlineData(5, 4)]
+    [InlineData(4, 3)]
+    public async Task A_change_through_a_follower_is_allowed_with_a_warning(int before, int after) =>
+        Assert.Contains("did not check", await CheckAsync(before, after, Follower), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_change_through_a_follower_still_keeps_three_voters()
+    {
+        CliException refusal = await Assert.ThrowsAsync<CliException>(static () => CheckAsync(3, 2, Follower));
+
+        Assert.Contains("next failure", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_change_through_the_leader_is_checked()
+    {
+        EnsembleServer leader =
+            Follower with { Role = ServerRole.Leader, Diagnostics = new Dictionary<string, string> { ["in_sync"] = "1,2,3,4" } };
+
+        Assert.Null(await CheckAsync(3, 4, leader));
+        CliException refusal = await Assert.ThrowsAsync<CliException>(() => CheckAsync(4, 5, leader));
+        Assert.Contains("Server 5", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private static Task<string?> CheckAsync(int before, int after, EnsembleServer reached) => ChangeGuard.CheckAsync(
+        Voters(before), Voters(after),
+        new EnsembleStatus { Servers = [reached, new EnsembleServer { Address = "zk2:2181", Id = 2, Role = ServerRole.Unreachable }] },
+        TestContext.Current.CancellationToken);
+
+    /// <summary>The tool never connects to a wildcard address, so these election ports are unreachable without any network access.</summary>
+    private static QuorumConfiguration Voters(int count) =>
+        new(Enumerable.Range(1, count).Select(static id => QuorumMember.Parse(id, $"0.0.0.0:288{id}:388{id}")), version: 1);
+}
