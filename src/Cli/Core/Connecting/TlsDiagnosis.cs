@@ -54,8 +54,8 @@ internal static class TlsDiagnosis
             if (stream is SslStream tls)
                 await tls.AuthenticateAsClientAsync(OptionsFor(address.IdnHost, reply), cancellationToken);
 
-            // With the line break, the command is as long as the header that a TLS server waits for.
-            await stream.WriteAsync("ruok\n"u8.ToArray(), cancellationToken);
+            // A .NET server rejects plain text only after it has more than the five bytes of a TLS header, so the line break is CRLF.
+            await stream.WriteAsync("ruok\r\n"u8.ToArray(), cancellationToken);
 
             // A server that does not allow the command says so in text. A TLS alert starts with a control character.
             byte[] first = new byte[1];
