@@ -53,9 +53,11 @@ internal static class TlsDiagnosis
             await using Stream stream = withTls ? new SslStream(client.GetStream()) : client.GetStream();
             if (stream is SslStream tls)
                 await tls.AuthenticateAsClientAsync(OptionsFor(address.IdnHost, reply), cancellationToken);
+            await stream.WriteAsync("ruok"u8.ToArray(), cancellationToken);
 
-            // With the line break, the command is as long as the header that a TLS server waits for.
-            await stream.WriteAsync("ruok\n"u8.ToArray(), cancellationToken);
+            // A TLS server would wait for the rest of what it takes for a record.
+            if (!withTls)
+                client.Client.Shutdown(SocketShutdown.Send);
 
             // A server that does not allow the command says so in text. A TLS alert starts with a control character.
             byte[] first = new byte[1];
