@@ -53,9 +53,11 @@ internal static class TlsDiagnosis
             await using Stream stream = withTls ? new SslStream(client.GetStream()) : client.GetStream();
             if (stream is SslStream tls)
                 await tls.AuthenticateAsClientAsync(OptionsFor(address.IdnHost, reply), cancellationToken);
+            await stream.WriteAsync("ruok"u8.ToArray(), cancellationToken);
 
-            // A .NET server rejects plain text only after it has more than the five bytes of a TLS header, so the line break is CRLF.
-            await stream.WriteAsync("ruok\r\n"u8.ToArray(), cancellationToken);
+            // A TLS server would wait for the rest of what it takes for a record.
+            if (!withTls)
+                client.Client.Shutdown(SocketShutdown.Send);
 
             // A server that does not allow the command says so in text. A TLS alert starts with a control character.
             byte[] first = new byte[1];
