@@ -66,6 +66,8 @@ internal sealed class ContainerRuntime(string directory)
         new(Find(@"(?<key>ZOO_\w+)=(?<value>\S+)").ToDictionary(static match => match.Groups["key"].Value, ValueOf))
         {
             ["PATH"] = "/opt/coordination",
+            // A container runtime sets this for a user without a home directory. .NET needs it to build a certificate chain.
+            ["HOME"] = "/",
             ["DOTNET_ROOT"] = "/image/dotnet",
             ["LD_PRELOAD"] = "/etc/pod-network.so",
             ["TEST_POD_ADDRESS"] = address,
