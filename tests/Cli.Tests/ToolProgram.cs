@@ -17,6 +17,7 @@ internal static class ToolProgram
         var start = new ProcessStartInfo(Executable, arguments)
         {
             WorkingDirectory = terminal.WorkingDirectory,
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
