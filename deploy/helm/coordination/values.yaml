@@ -9,7 +9,8 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Whether a new ensemble starts when the volumes of all pods are empty. null means true. With false, such pods stay unready instead.
+# Whether a new ensemble starts when the volumes of all pods are empty. With false, such pods stay unready instead.
+# The default, null, means true until `helm upgrade` finds the ensemble serving.
 bootstrap: null
 
 ports:

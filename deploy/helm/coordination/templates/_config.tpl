@@ -11,7 +11,7 @@ standaloneEnabled=false
 quorumListenOnAllIPs=true
 db.autocreate=false
 coordination.membersInDataDir=true
-coordination.bootstrapWhenAllEmpty={{ include "coordination.value" (list . "bootstrap" true) }}
+coordination.bootstrapWhenAllEmpty={{ include "coordination.value" (list . "bootstrap" (not (include "coordination.hasServed" .))) }}
 coordination.retainHistoryInMinutes={{ int64 .Values.retainHistoryInMinutes }}
 4lw.commands.whitelist=srvr,ruok,mntr,conf
 admin.serverPort={{ .Values.ports.admin }}
@@ -79,4 +79,12 @@ coordination.{{ $prefix }}.keyStore.keyPath={{ $folder }}/tls.key
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/* Not empty if Helm sees that the ensemble serves, or saw that in an earlier upgrade. A tool that only renders sees neither. */}}
+{{- define "coordination.hasServed" -}}
+{{- $name := include "coordination.name" . -}}
+{{- $ready := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "status" "readyReplicas" 0 -}}
+{{- $config := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "zoo.cfg" "" -}}
+{{- if or $ready (contains "coordination.bootstrapWhenAllEmpty=false" $config) }}true{{ end -}}
 {{- end -}}

@@ -20,7 +20,7 @@ internal sealed class CredentialEntry(CoordinationCredential credential)
     public bool IsSameAs(CredentialEntry other) => other.Credential.Scheme == Credential.Scheme && other.Credential.Data == Credential.Data;
 
     /// <summary>Whether this entry supersedes an earlier one, which has the same credential and no waiting caller.</summary>
-    /// <remarks>An entry whose own caller has already stopped waiting supersedes nothing, because nobody needs a second response.</remarks>
+    /// <remarks>An entry whose own caller has already stopped waiting supersedes nothing, because it needs no response.</remarks>
     public bool Replaces(CredentialEntry earlier) => !_isAbandoned && earlier._isAbandoned && IsSameAs(earlier);
 
     /// <summary>Shares the outcome of an earlier entry that has the same credential.</summary>

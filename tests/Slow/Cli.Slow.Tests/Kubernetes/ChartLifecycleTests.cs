@@ -54,6 +54,24 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
+    public async Task After_an_upgrade_the_only_member_does_not_serve_an_empty_volume()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(1);
+        await zk.UpgradeAsync("config.maxClientCnxns=100");
+        await zk.ServesAsync(1);
+
+        await zk.LoseVolumeAsync(1);
+        await zk.RefusesToServeAsync(1);
+
+        Pod empty = zk.Member(1);
+        await zk.UpgradeAsync("config.maxClientCnxns=200");
+        await zk.KubectlAsync(["delete", "--wait=false", $"pod/{Installation.Name}-1"]);
+        await zk.UntilAsync(() => zk.Member(1) != empty, "the pod is replaced");
+        await zk.RefusesToServeAsync(1);
+    }
+
+    [Fact]
     public async Task After_a_rollback_a_member_without_data_does_not_vote()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
