@@ -10,9 +10,6 @@ internal sealed partial class ZabPeer
     // A first or second failure is common while members start or fail over, and needs no operator.
     private const int FailuresBeforeWarning = 3;
 
-    // In milliseconds. A new member normally finds the leader, or the candidate with history, much sooner.
-    private const int FoundingDelayBeforeWarning = 1000;
-
     /// <summary>Gives up this member's vote until a leader's snapshot has replaced its history.</summary>
     internal void GiveUpHistory() => IsTrusted = false;
 
@@ -126,22 +123,7 @@ internal sealed partial class ZabPeer
             BeginElection();
         }
 
-        if (Election.Refused is { } refused)
-        {
-            Election.Refused = null;
-            string missing = $"the candidate lacks committed transactions up to {History.Agreed}";
-            Guard.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
-        }
-
-        if (Now - _roleSince >= FoundingDelayBeforeWarning)
-            Votes.ReportWait();
-
-        if (Election.Missing is { } silent)
-        {
-            Election.Missing = null;
-            Note(PeerTraceKind.NoQuorum, -1, $"no response from {NameServers(silent)} for {Options.ElectionTimeout} ms");
-        }
-
+        Votes.ReportObstacles(Now - _roleSince);
         Votes.AnswerOtherEnsemble();
         foreach (OutgoingNotification outgoing in Election.Outbox)
             Outbox.Network.Add(new NetworkOrder(NetworkOrderKind.Notify, outgoing.To, Votes.Stamp(outgoing.Notification)));

@@ -9,6 +9,9 @@ internal sealed class VoteFilter(ZabPeer peer, RestoreJoin join)
     private const int AnswerInterval = 1000;
     private const int MaxUnanswered = 64;
 
+    // In milliseconds. A new member normally finds the leader, or the candidate with history, much sooner.
+    private const int FoundingDelayBeforeWarning = 1000;
+
     // Servers of another ensemble that count this member as a voter. They must learn that this ensemble serves here.
     private readonly SortedSet<long> _unanswered = [];
 
@@ -56,13 +59,27 @@ internal sealed class VoteFilter(ZabPeer peer, RestoreJoin join)
         return !isLooking || peer.Election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
     }
 
-    /// <summary>Reports the member that this one waits for before it elects a leader, if there is one.</summary>
-    public void ReportWait()
+    /// <summary>Reports what keeps this member from electing a leader, if anything does.</summary>
+    /// <param name="waited">The time in the current role, in milliseconds.</param>
+    public void ReportObstacles(long waited)
     {
-        if (peer.Election.Awaited is { } holder)
+        if (peer.Election.Refused is { } refused)
+        {
+            peer.Election.Refused = null;
+            string missing = $"the candidate lacks committed transactions up to {peer.History.Agreed}";
+            peer.Guard.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
+        }
+
+        if (waited >= FoundingDelayBeforeWarning && peer.Election.Awaited is { } holder)
             peer.Guard.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
-        if (join.IsWaiting)
+        if (waited >= FoundingDelayBeforeWarning && join.IsWaiting)
             peer.Guard.Report(PeerTraceKind.AwaitsRestoredMember, peer.Options.Sid, "it has not heard the restored member");
+
+        if (peer.Election.Missing is { } silent)
+        {
+            peer.Election.Missing = null;
+            peer.Note(PeerTraceKind.NoQuorum, -1, $"no response from {ZabPeer.NameServers(silent)} for {peer.Options.ElectionTimeout} ms");
+        }
     }
 
     /// <summary>Answers the unlisted servers of another ensemble, once this member has a leader.</summary>
