@@ -120,10 +120,12 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [InlineData("/mvc/orders/61/stream")]
     public async Task A_stream_that_loses_its_lock_is_aborted(string url)
     {
-        Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
+        // A loss before the first flush is reported as 503 instead, so wait until the response has started.
+        using HttpResponseMessage response = await _app.Http.GetAsync(url, HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         await LoseLockAsync();
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => response);
+        await Assert.ThrowsAsync<HttpRequestException>(() => response.Content.ReadAsStringAsync());
     }
 
     [Theory]
