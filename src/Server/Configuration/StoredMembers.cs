@@ -21,11 +21,11 @@ internal sealed record StoredMembers(QuorumConfiguration Committed, QuorumConfig
         QuorumConfiguration committed = WithAddresses(file.ReadCommitted(), listed) ?? listed;
         string stored = $"the members are stored in '{file.Path}', and only a reconfiguration changes them";
         if (Except(listed, committed) is { Length: > 0 } added)
-            warn($"{stored}. Listed here, but without a vote until you run 'coordination members add': {ZabPeer.NameServers(added)}");
+            warn($"{stored}. Listed here, but without a vote until you run 'coordination members add': {PeerTrace.NameServers(added)}");
         if (Except(committed, listed) is { Length: > 0 } missing)
         {
             warn(
-                $"{stored}. Not listed here, but still members: {ZabPeer.NameServers(missing)}. Without a quorum of the stored members, "
+                $"{stored}. Not listed here, but still members: {PeerTrace.NameServers(missing)}. Without a quorum of the stored members, "
                 + "this server does not serve. Keep them running (in Kubernetes, restore 'replicas') until 'coordination members remove' "
                 + "has removed them");
         }

@@ -7,7 +7,7 @@ namespace Coordination.Server.Consensus;
 /// Apache ignores that key in <c>zoo.cfg</c>. An Apache member cannot read a larger transaction, now or when it returns, and could never
 /// rejoin. So a member counts as Apache until it has identified itself as Coordination, and keeps its last known kind while it is down.
 /// </remarks>
-internal sealed class ApacheSizeLimit(ZabPeer peer)
+internal sealed class ApacheSizeLimit(PeerContext context, Membership membership)
 {
     /// <summary>Apache's default <c>jute.maxbuffer</c>. It reads transactions of up to twice this size.</summary>
     public const int MaxRequestBytes = 0xfffff;
@@ -20,7 +20,7 @@ internal sealed class ApacheSizeLimit(ZabPeer peer)
     /// <summary>Records the kind of a member. Its latest connection counts, because it may have been replaced.</summary>
     public void Identify(long sid, bool isCoordination)
     {
-        if (!peer.Options.LimitsSizeForApache || !IsMember(sid))
+        if (!context.Options.LimitsSizeForApache || !IsMember(sid))
             return;
         if (isCoordination ? _coordinationMembers.Add(sid) : _coordinationMembers.Remove(sid))
             Update();
@@ -40,7 +40,7 @@ internal sealed class ApacheSizeLimit(ZabPeer peer)
     /// <summary>Recomputes the limit after the members have changed.</summary>
     public void Update()
     {
-        if (!peer.Options.LimitsSizeForApache)
+        if (!context.Options.LimitsSizeForApache)
             return;
 
         _coordinationMembers.RemoveWhere(sid => !IsMember(sid));
@@ -50,7 +50,7 @@ internal sealed class ApacheSizeLimit(ZabPeer peer)
     /// <summary>Whether the leader can read a forwarded request. An Apache leader would disconnect this server and all its clients.</summary>
     public bool MayForward(int requestBytes)
     {
-        if (requestBytes <= MaxRequestBytes || !peer.Options.LimitsSizeForApache || peer.Status.LeaderIsOwn)
+        if (requestBytes <= MaxRequestBytes || !context.Options.LimitsSizeForApache || context.Status.LeaderIsOwn)
             return true;
 
         Report($"the leader is an Apache ZooKeeper server, which accepts requests of up to {MaxRequestBytes} bytes");
@@ -58,16 +58,16 @@ internal sealed class ApacheSizeLimit(ZabPeer peer)
     }
 
     /// <summary>Reports that a write was rejected because of <see cref="MaxEntryBytes"/>.</summary>
-    public void ReportRejection() =>
-        Report($"{ZabPeer.NameServers(FindUnidentified())} may be Apache ZooKeeper, which reads transactions of up to {MaxEntryBytes} bytes");
+    public void ReportRejection() => Report(
+        $"{PeerTrace.NameServers(FindUnidentified())} may be Apache ZooKeeper, which reads transactions of up to {MaxEntryBytes} bytes");
 
-    private void Report(string reason) => peer.Guard.Report(PeerTraceKind.WriteTooLarge, -1, reason);
+    private void Report(string reason) => context.Report(PeerTraceKind.WriteTooLarge, -1, reason);
 
-    private bool IsMember(long sid) => peer.Membership.Committed.Find(sid) is not null || peer.Membership.Proposed?.Find(sid) is not null;
+    private bool IsMember(long sid) => membership.Committed.Find(sid) is not null || membership.Proposed?.Find(sid) is not null;
 
     private long[] FindUnidentified() =>
     [
-        .. peer.Membership.Committed.Members.Concat(peer.Membership.LastSeen.Members).Select(static member => member.Id)
-            .Where(sid => sid != peer.Options.Sid && !_coordinationMembers.Contains(sid)).Distinct(),
+        .. membership.Committed.Members.Concat(membership.LastSeen.Members).Select(static member => member.Id)
+            .Where(sid => sid != context.Options.Sid && !_coordinationMembers.Contains(sid)).Distinct(),
     ];
 }

@@ -6,6 +6,7 @@ namespace Coordination.Server.Consensus;
 /// </summary>
 internal sealed class Epochs
 {
+    private readonly Dictionary<long, int> _yielded = [];
     private readonly ZabOutbox _outbox;
 
     public Epochs(int accepted, int current, ZabOutbox outbox)
@@ -22,6 +23,19 @@ internal sealed class Epochs
     public int Current { get; private set; }
 
     public bool IsSaving { get; private set; }
+
+    /// <summary>The leader whose epoch this server accepted last.</summary>
+    public long PromisedTo { get; set; }
+
+    /// <summary>Whether a leader must step down for a voter's higher accepted epoch. It does so once per voter and epoch.</summary>
+    public bool MustYieldTo(long voter, int accepted)
+    {
+        if (_yielded.GetValueOrDefault(voter) >= accepted)
+            return false;
+
+        _yielded[voter] = accepted;
+        return true;
+    }
 
     /// <summary>Orders both epochs to be saved, after the entries logged so far.</summary>
     public void Save(int accepted, int current)

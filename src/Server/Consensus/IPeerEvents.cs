@@ -18,10 +18,13 @@ namespace Coordination.Server.Consensus;
 /// history was then never proposed, and can be retried.
 /// </param>
 /// <param name="IsResting">Whether the member is paused until its disk has free space.</param>
-/// <param name="Master">The observer master from which this observer learns, if any.</param>
 internal readonly record struct PeerStatus(
     PeerState State, long Leader, int Epoch, bool IsEstablished, Zxid ServesFrom, bool LeaderIsOwn = true, bool IsOrderly = false,
-    bool IsResting = false, long? Master = null);
+    bool IsResting = false)
+{
+    /// <summary>The observer master from which this observer learns, if any.</summary>
+    public long? Master { get; init; }
+}
 
 /// <summary>
 /// Callbacks from consensus to the replica, during a loop iteration. Only the queries <see cref="WriteEmptyEntry"/>,

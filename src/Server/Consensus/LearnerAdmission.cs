@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
 using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Consensus.Roles;
 
@@ -8,7 +9,7 @@ namespace Coordination.Server.Consensus;
 /// Validates the first packet of incoming learner connections, and holds the connections that arrive before this server has taken its role.
 /// That is common, because members finish an election at different times.
 /// </summary>
-internal sealed class LearnerAdmission(ZabPeer peer)
+internal sealed class LearnerAdmission(PeerContext context, Membership membership, LeaderElection election, ApacheSizeLimit sizeLimit)
 {
     // Per port, so that connections to the observer port cannot keep voters out.
     private const int MaxWaiting = Quorum.MaxVoters;
@@ -19,14 +20,15 @@ internal sealed class LearnerAdmission(ZabPeer peer)
     /// When the oldest waiting connection is closed. The timeout exceeds the election's final wait. Otherwise, with short ticks, a fast
     /// follower would be disconnected just before this server leads, in every election.
     /// </summary>
-    public long NextTickAt => _waiting.Count == 0 ? long.MaxValue : _waiting[0].Learner!.HeardAt + peer.Election.FinalWait + peer.Options.Tick;
+    public long NextTickAt =>
+        _waiting.Count == 0 ? long.MaxValue : _waiting[0].Learner!.HeardAt + election.FinalWait + context.Options.Tick;
 
     /// <summary>Handles the first packet of a link, and passes the link to the role, holds it, or closes it.</summary>
     public void Receive(PeerLink link, in QuorumPacketView packet, Role role)
     {
         if (packet.Type is not (QuorumPacketType.FollowerInfo or QuorumPacketType.ObserverInfo))
         {
-            peer.Violation(link, $"received {packet.Type} before the peer identified itself");
+            context.Close(link, LinkCloseReason.Violation, $"received {packet.Type} before the peer identified itself");
             return;
         }
 
@@ -34,16 +36,16 @@ internal sealed class LearnerAdmission(ZabPeer peer)
         link.Sid = info.ServerId;
         if (FindReasonToReject(info, IsAheadOfCommit(link, info, role)) is { } reason)
         {
-            peer.Close(link, LinkCloseReason.Refused, reason);
+            context.Close(link, LinkCloseReason.Refused, reason);
             return;
         }
 
-        peer.SizeLimit.Identify(link.Sid, info.IsOwn);
-        link.Learner = new LearnerProgress(link, peer.Now)
+        sizeLimit.Identify(link.Sid, info.IsOwn);
+        link.Learner = new LearnerProgress(link, context.Now)
         {
             IsObserver = packet.Type == QuorumPacketType.ObserverInfo,
             IsOwn = info.IsOwn,
-            IsExtended = Math.Min(info.ProtocolVersion ?? 0, peer.Options.ProtocolVersion) >= LearnerInfo.ExtendedVersion,
+            IsExtended = Math.Min(info.ProtocolVersion ?? 0, context.Options.ProtocolVersion) >= LearnerInfo.ExtendedVersion,
             AcceptedEpoch = packet.Zxid.Epoch,
             ConfigurationVersion = info.ConfigurationVersion,
         };
@@ -52,16 +54,16 @@ internal sealed class LearnerAdmission(ZabPeer peer)
         else if (MayServeSoon(link, role) && _waiting.Count(waiting => waiting.IsForObservers == link.IsForObservers) < MaxWaiting)
             _waiting.Add(link);
         else
-            peer.Close(link, LinkCloseReason.RoleChanged);
+            context.Close(link, LinkCloseReason.RoleChanged);
     }
 
     public void Forget(PeerLink link) => _waiting.Remove(link);
 
     public void CloseOverdue()
     {
-        while (NextTickAt <= peer.Now)
+        while (NextTickAt <= context.Now)
         {
-            peer.Close(_waiting[0], LinkCloseReason.RoleChanged);
+            context.Close(_waiting[0], LinkCloseReason.RoleChanged);
             _waiting.RemoveAt(0);
         }
     }
@@ -78,7 +80,7 @@ internal sealed class LearnerAdmission(ZabPeer peer)
             else if (role is FollowingRole && link.IsForObservers)
                 _waiting.Add(link);
             else
-                peer.Close(link, LinkCloseReason.RoleChanged);
+                context.Close(link, LinkCloseReason.RoleChanged);
         }
     }
 
@@ -100,7 +102,7 @@ internal sealed class LearnerAdmission(ZabPeer peer)
     /// other Coordination members have heard of first.
     /// </summary>
     private bool MayServeSoon(PeerLink link, Role role) => link.IsForObservers
-        ? peer.Options.HasObserverMasters && !peer.IsObserver && role is LookingRole or FollowingRole
+        ? context.Options.HasObserverMasters && !membership.IsObserver(context.Options) && role is LookingRole or FollowingRole
         : role is LookingRole || (link.Learner!.IsOwn && role is FollowingRole { IsServing: true });
 
     /// <summary>
@@ -109,16 +111,16 @@ internal sealed class LearnerAdmission(ZabPeer peer)
     /// </summary>
     private bool IsAheadOfCommit(PeerLink link, in LearnerInfo info, Role role) =>
         info.IsOwn && !link.IsForObservers && role is FollowingRole { IsServing: true }
-        && info.ConfigurationVersion == peer.Membership.Proposed?.Version;
+        && info.ConfigurationVersion == membership.Proposed?.Version;
 
-    private bool IsNewer(long? version) => peer.Options.ReconfigEnabled && version > peer.Membership.Committed.Version;
+    private bool IsNewer(long? version) => context.Options.ReconfigEnabled && version > membership.Committed.Version;
 
     /// <summary>A leader counts its own acknowledgements under its own id, so a learner with that id would overwrite them.</summary>
     private string? FindReasonToReject(in LearnerInfo info, bool mayBeNewer) => info switch
     {
         { ProtocolVersion: null or < LearnerInfo.ApacheVersion } =>
             $"server {info.ServerId} uses a protocol older than ZAB 1.0; upgrade it",
-        _ when info.ServerId == peer.Options.Sid =>
+        _ when info.ServerId == context.Options.Sid =>
             $"it identifies itself as server {info.ServerId}, which is this server's id; check the myid files",
         _ when IsNewer(info.ConfigurationVersion) && !mayBeNewer =>
             $"server {info.ServerId} has a newer configuration than this server",

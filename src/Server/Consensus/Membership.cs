@@ -25,6 +25,9 @@ internal sealed class Membership(QuorumConfiguration committed)
     /// <summary>Whether a server votes in any configuration in force.</summary>
     public bool IsVoter(long sid) => CommittedQuorum.IsVoter(sid) || (ProposedQuorum is not null && ProposedQuorum.IsVoter(sid));
 
+    /// <summary>Whether the local server is an observer, by its own setting or by the committed member list.</summary>
+    public bool IsObserver(ZabOptions options) => options.IsObserver || Committed.Find(options.Sid) is { IsParticipant: false };
+
     /// <summary>Whether the voters that meet a condition form a quorum of every configuration in force.</summary>
     public bool IsQuorum(Predicate<long> condition)
     {

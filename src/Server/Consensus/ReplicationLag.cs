@@ -9,22 +9,21 @@ namespace Coordination.Server.Consensus;
 internal static class ReplicationLag
 {
     /// <summary>Finds the follower with the largest lag that the quorum can do without, if all followers together lag too much.</summary>
-    /// <param name="leader">An established leader.</param>
-    public static LearnerProgress? FindFollowerToDrop(ZabPeer leader, LearnerSet learners)
+    public static LearnerProgress? FindFollowerToDrop(ZabOptions options, History history, Membership membership, LearnerSet learners)
     {
-        long limit = LimitOf(leader);
-        if (TotalLag(leader, learners, uncommitted: 0) <= limit)
+        long limit = LimitOf(options);
+        if (TotalLag(membership, learners, uncommitted: 0) <= limit)
             return null;
 
-        long uncommitted = leader.History.BytesAfter(leader.History.Committed);
-        if (TotalLag(leader, learners, uncommitted) <= limit)
+        long uncommitted = history.BytesAfter(history.Committed);
+        if (TotalLag(membership, learners, uncommitted) <= limit)
             return null;
 
         LearnerProgress? slowest = null;
         long largest = 0;
         foreach (LearnerProgress learner in learners)
         {
-            long lag = LagOf(leader, learner, uncommitted);
+            long lag = LagOf(membership, learner, uncommitted);
             if (lag > largest && HasQuorumWithout(learners, learner))
                 (slowest, largest) = (learner, lag);
         }
@@ -36,36 +35,35 @@ internal static class ReplicationLag
     /// Whether a learner should stop reading from its leader until its own disk has caught up. The lag then builds up on the leader, which
     /// disconnects the learner if necessary.
     /// </summary>
-    /// <param name="learner">This server.</param>
-    /// <param name="link">Its link to the leader.</param>
-    public static bool IsDiskBehind(ZabPeer learner, PeerLink link)
+    /// <param name="link">The link to the leader.</param>
+    public static bool IsDiskBehind(PeerContext context, PeerLog log, PeerLink link)
     {
-        History history = learner.History;
+        History history = log.History;
         long pending = link.Pending?.Bytes ?? 0;
-        if (history.Bytes + pending <= LimitOf(learner) || learner.IsDiskQuiet)
+        if (history.Bytes + pending <= LimitOf(context.Options) || log.IsDiskQuiet)
             return false;
 
         // A learner that is still synchronizing logs only committed entries.
-        long uncommitted = learner.Status.IsEstablished ? history.BytesAfter(history.Committed) : 0;
-        return pending + history.BytesAfter(history.Persisted) - uncommitted > LimitOf(learner);
+        long uncommitted = context.Status.IsEstablished ? history.BytesAfter(history.Committed) : 0;
+        return pending + history.BytesAfter(history.Persisted) - uncommitted > LimitOf(context.Options);
     }
 
     /// <summary>The rest of a link's backlog is left for the uncommitted writes of all members.</summary>
-    private static long LimitOf(ZabPeer peer) => peer.Options.MaxBacklogBytes / 4;
+    private static long LimitOf(ZabOptions options) => options.MaxBacklogBytes / 4;
 
-    private static long TotalLag(ZabPeer leader, LearnerSet learners, long uncommitted)
+    private static long TotalLag(Membership membership, LearnerSet learners, long uncommitted)
     {
         long total = 0;
         foreach (LearnerProgress learner in learners)
-            total += LagOf(leader, learner, uncommitted);
+            total += LagOf(membership, learner, uncommitted);
         return total;
     }
 
     /// <summary>Learners without a vote have a limit of their own, see <see cref="ObserverBacklog"/>.</summary>
-    private static long LagOf(ZabPeer leader, LearnerProgress learner, long uncommitted)
+    private static long LagOf(Membership membership, LearnerProgress learner, long uncommitted)
     {
         long lag = learner.Link.Output.Length + (long)learner.Link.Unsent - uncommitted;
-        return lag > 0 && !learner.IsObserver && leader.Membership.IsVoter(learner.Link.Sid) ? lag : 0;
+        return lag > 0 && !learner.IsObserver && membership.IsVoter(learner.Link.Sid) ? lag : 0;
     }
 
     private static bool HasQuorumWithout(LearnerSet learners, LearnerProgress without) =>

@@ -174,7 +174,11 @@ internal readonly record struct NetworkOrder(NetworkOrderKind Kind, long Sid, El
 /// <param name="Sid">The server that it concerns, or -1.</param>
 /// <param name="Detail">The text for the operator.</param>
 /// <param name="Reason">Why the link was closed, if the event is about that.</param>
-internal readonly record struct PeerTrace(PeerTraceKind Kind, long Sid, string Detail, LinkCloseReason Reason = LinkCloseReason.None);
+internal readonly record struct PeerTrace(PeerTraceKind Kind, long Sid, string Detail, LinkCloseReason Reason = LinkCloseReason.None)
+{
+    /// <summary>Names servers in a message: "server 2" or "servers 2, 3".</summary>
+    public static string NameServers(long[] ids) => $"{(ids.Length == 1 ? "server" : "servers")} {string.Join(", ", ids)}";
+}
 
 internal enum PeerTraceKind
 {

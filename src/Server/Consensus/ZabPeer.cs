@@ -10,94 +10,66 @@ namespace Coordination.Server.Consensus;
 /// <summary>
 /// One ensemble member as a deterministic state machine that speaks ZAB as Apache ZooKeeper does. In each loop iteration the host calls
 /// <see cref="BeginTurn"/>, the inputs, <see cref="CompleteTurn"/> and <see cref="TryDeliver"/>, and then carries out the
-/// <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs.
+/// <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs. Only roles take the peer; other classes take its parts.
 /// </summary>
-internal sealed partial class ZabPeer : IPeer
+internal sealed class ZabPeer : IPeer
 {
-    private readonly Dictionary<long, int> _yieldedEpochs = [];
+    // A first or second failure is common while members start or fail over, and needs no operator.
+    private const int FailuresBeforeWarning = 3;
+
+    private readonly MemberListGuard _lists;
     private Role _role;
     private long _roleSince;
-    private int _pendingDiskOrders;
+    private bool _isStarted;
 
     public ZabPeer(ZabOptions options, ZabStart start, ZabOutbox outbox, IPeerEvents events)
     {
-        Options = options;
-        Masters = new MasterChoice(options.Sid);
-        Heartbeats = new Heartbeats(options.HeartbeatTimeout);
-        Attempts = new RoleAttempts(options);
-        Admission = new LearnerAdmission(this);
-        Outbox = outbox;
-        Events = events;
+        Context = new PeerContext(options, outbox, events);
         CommitRecord record = start.Record ?? CommitRecord.None;
-        History = new History(start.Last, options.MaxHistoryBytes, record.Committed);
-        Guard = new HistoryGuard(this, record, start.IsSuspect, start.QuarantineRoom)
-        {
-            MayDiscard = start.MayDiscard,
-            Rejected = start.Rejected,
-        };
-        Votes = new VoteFilter(this, new RestoreJoin(this, start.IsJoined ? start.CurrentEpoch : null));
-        Lists = new MemberListGuard(this, start.MayBootstrap);
+        Log = new PeerLog(options, start, record.Committed, outbox);
+        Guard = new HistoryGuard(Context, History, record, start);
         Digests = new DigestProbe(outbox, Guard);
-        if (start.Recent is { } recent)
-        {
-            History.Recover(recent.Before, recent.Batches);
-            recent.Release();
-        }
-
-        IsTrusted = start.IsTrusted;
-        Epochs = new Epochs(start.AcceptedEpoch, start.CurrentEpoch, outbox);
         Membership = new Membership(start.Configuration);
         if (start.Proposed is { } proposed)
             Membership.Propose(proposed);
-        Election = new LeaderElection(
-            new ElectionOptions
-            {
-                MyId = options.Sid,
-                AdoptsConfigurations = options.ReconfigEnabled,
-                AdoptsAnyFirstVersion = options.StoresMembers,
-                MaxEpochJump = options.MaxEpochJump,
-                MinInterval = options.MinNotificationInterval,
-                MaxInterval = options.MaxNotificationInterval,
-                Timeout = options.ElectionTimeout,
-                HeartbeatTimeout = options.HeartbeatTimeout,
-            },
-            Membership.ToElectorate());
-        SizeLimit = new ApacheSizeLimit(this);
+        Election = new LeaderElection(ElectionOptions.From(options), Membership.ToElectorate());
+        SizeLimit = new ApacheSizeLimit(Context, Membership);
         SizeLimit.Update();
+        Changes = new MembershipChanges(Context, Membership, Election, SizeLimit);
+        Admission = new LearnerAdmission(Context, Membership, Election, SizeLimit);
+        _lists = new MemberListGuard(Context, Log, Membership, Guard, Election, start.MayBootstrap, BecomeLooking);
+        RestoreJoin join = new(Context, Log, Membership, Guard, start.IsJoined ? start.CurrentEpoch : null, BecomeLooking);
+        Votes = new VoteFilter(Context, History, Membership, Guard, Election, _lists, join);
+        Masters = new MasterChoice(options.Sid);
+        Heartbeats = new Heartbeats(options.HeartbeatTimeout);
+        Attempts = new RoleAttempts(options);
         _role = new LookingRole(this);
     }
 
-    public ZabOptions Options { get; }
+    public ZabOptions Options => Context.Options;
 
-    public ZabOutbox Outbox { get; }
+    public ZabOutbox Outbox => Context.Outbox;
 
-    public History History { get; }
+    public History History => Log.History;
 
-    /// <summary>
-    /// Whether the history is complete. A lost disk leaves an empty history, without the entries that this server acknowledged. Such a
-    /// member could elect a leader that lacks them, so it has no vote until it has a leader's snapshot.
-    /// </summary>
-    public bool IsTrusted { get; internal set; }
+    public bool IsTrusted => Guard.IsTrusted;
 
     /// <summary>Whether this member's tree may not be the ensemble's. No client may read it, not even in read-only mode.</summary>
     public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut);
 
-    /// <summary>What this member knows to be committed, and which ensemble it belongs to.</summary>
     public HistoryGuard Guard { get; }
 
-    /// <summary>Takes the tree's digests for the leader's comparison.</summary>
     public DigestProbe Digests { get; }
 
-    public Epochs Epochs { get; }
+    public Epochs Epochs => Log.Epochs;
 
     public Membership Membership { get; }
 
     public LeaderElection Election { get; }
 
-    /// <summary>The time of this loop iteration, in monotonic milliseconds.</summary>
-    public long Now { get; private set; }
+    public long Now => Context.Now;
 
-    public PeerStatus Status { get; private set; } = new(PeerState.Looking, -1, 0, false, default);
+    public PeerStatus Status => Context.Status;
 
     /// <summary>Whether this server leads and accepts proposals.</summary>
     public bool MayPropose => _role is LeadingRole { MayPropose: true };
@@ -110,7 +82,7 @@ internal sealed partial class ZabPeer : IPeer
 
     public ApacheSizeLimit SizeLimit { get; }
 
-    public PeerStatistics Statistics { get; } = new();
+    public PeerStatistics Statistics => Context.Statistics;
 
     /// <summary>The learners of this leader or observer master.</summary>
     public IReadOnlyList<LearnerProgress> Learners => (_role as LeadingRole)?.Learners ?? ObserverMaster?.Observers ?? [];
@@ -145,18 +117,15 @@ internal sealed partial class ZabPeer : IPeer
         _ => false,
     };
 
-    internal IPeerEvents Events { get; }
+    internal bool IsObserver => Membership.IsObserver(Options);
 
-    /// <summary>The last zxid that this server reports in votes and in ACKEPOCH.</summary>
-    internal Zxid ReportedLast => IsTrusted ? History.Last : Vote.Untrusted;
+    internal PeerContext Context { get; }
 
-    /// <summary>Whether no log write, epoch save, truncation or installation is in flight.</summary>
-    internal bool IsDiskQuiet => _pendingDiskOrders == 0 && !Epochs.IsSaving && History.Persisted == History.Last;
+    internal PeerLog Log { get; }
+
+    internal MembershipChanges Changes { get; }
 
     internal FullDisks FullDisks { get; } = new();
-
-    /// <summary>The epoch in which a DIFF or TRUNC failed, so that the next attempt asks for a snapshot; otherwise 0.</summary>
-    internal int SnapshotWantedIn { get; set; }
 
     internal LearnerAdmission Admission { get; }
 
@@ -166,84 +135,25 @@ internal sealed partial class ZabPeer : IPeer
 
     internal MasterChoice Masters { get; }
 
-    /// <summary>The leader whose epoch this server accepted last.</summary>
-    internal long PromisedTo { get; set; }
-
-    /// <summary>Keeps members with the wrong history out of elections.</summary>
     internal VoteFilter Votes { get; }
 
-    internal MemberListGuard Lists { get; }
+    /// <inheritdoc cref="ReplicationLag.IsDiskBehind"/>
+    public bool IsDiskBehind(PeerLink link) => ReplicationLag.IsDiskBehind(Context, Log, link);
 
     /// <summary>Takes the next entry that is committed and persisted, in zxid order.</summary>
     public bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry) => History.TryDeliver(out zxid, out entry);
 
-    /// <summary>
-    /// Whether a peer's epoch is plausible. Epochs end at 2^31, so accepting an arbitrary one could leave none for later leaders.
-    /// </summary>
-    internal bool IsPlausible(long sid, int epoch)
-    {
-        if (epoch - (long)Epochs.Accepted <= Options.MaxEpochJump)
-            return true;
-
-        Note(PeerTraceKind.ImplausibleEpoch, sid, $"it reports epoch {epoch}, but this server has accepted epoch {Epochs.Accepted}");
-        return false;
-    }
-
-    /// <summary>Whether the leader must step down for a voter's higher accepted epoch. It does so once per voter and epoch.</summary>
-    internal bool MustYieldTo(long sid, int accepted)
-    {
-        if (!Membership.CommittedQuorum.IsVoter(sid) || _yieldedEpochs.GetValueOrDefault(sid) >= accepted)
-            return false;
-
-        _yieldedEpochs[sid] = accepted;
-        return true;
-    }
-
-    internal void OrderTruncation(Zxid last)
-    {
-        _pendingDiskOrders++;
-        Outbox.Disk.Add(new DiskOrder(DiskOrderKind.Truncate, Outbox.Log.Entries.Count, last));
-    }
-
-    /// <summary>Orders the received snapshot, extended by entries, to replace the tree and the log.</summary>
-    internal void OrderInstallation(Zxid zxid, LogBatch entries)
-    {
-        _pendingDiskOrders++;
-        Outbox.Disk.Add(new DiskOrder(DiskOrderKind.InstallSnapshot, Outbox.Log.Entries.Count, zxid, Entries: entries));
-    }
-
-    internal void Append(Zxid zxid, ReadOnlySpan<byte> entry)
-    {
-        Outbox.Log.Add(zxid, entry);
-        History.Append(zxid, entry);
-    }
-
-    /// <summary>Closes a link after its pending output.</summary>
-    internal void Close(PeerLink link, LinkCloseReason reason, string? detail = null)
-    {
-        if (link.IsOver)
-            return;
-
-        link.Close = reason;
-        Outbox.MarkDirty(link);
-        PeerTraceKind kind = reason == LinkCloseReason.Violation ? PeerTraceKind.Violation : PeerTraceKind.LinkClosed;
-        if (detail is not null)
-            Outbox.Trace.Add(new PeerTrace(kind, link.Sid, detail, reason));
-    }
-
     /// <summary>Closes the link of a peer that has broken the protocol.</summary>
     internal void Violation(PeerLink link, string detail)
     {
-        Close(link, LinkCloseReason.Violation, detail);
+        Context.Close(link, LinkCloseReason.Violation, detail);
         Admission.Forget(link);
         _role.Lost(link);
     }
 
-    internal void Note(PeerTraceKind kind, long sid, string detail) => Outbox.Trace.Add(new PeerTrace(kind, sid, detail));
-
     internal void SetStatus(in PeerStatus status)
     {
-        Status = status;
+        Context.Status = status;
         if (status.IsEstablished)
         {
             Guard.MayDiscard = false;
@@ -258,6 +168,410 @@ internal sealed partial class ZabPeer : IPeer
                 SizeLimit.Identify(status.Leader, status.LeaderIsOwn);
         }
 
-        Events.StatusChanged(status);
+        Context.Events.StatusChanged(status);
+    }
+
+    /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
+    public void BeginTurn(long now)
+    {
+        Context.Now = now;
+        if (_isStarted)
+            return;
+
+        (_isStarted, _roleSince) = (true, now);
+        _role.Enter();
+        AdvanceElection();
+    }
+
+    /// <summary>Commits and sends what follows from the iteration's inputs. Call <see cref="TryDeliver"/> afterward.</summary>
+    public void CompleteTurn()
+    {
+        _role.CompleteTurn();
+        AdvanceElection();
+    }
+
+    /// <summary>Runs the timers that are due.</summary>
+    public void Tick()
+    {
+        _role.Tick();
+        AdvanceElection();
+    }
+
+    /// <summary>
+    /// Replaces <see cref="Tick"/> after a pause of this server. The learners were not pinged during the pause, so neither they nor their
+    /// sessions may be timed out yet.
+    /// </summary>
+    public void Awake() => (_role as LeadingRole)?.Awake();
+
+    /// <summary>Reports whether the disk has reached its reserve.</summary>
+    public void SetDiskFull(bool isFull)
+    {
+        FullDisks.Hear(Options.Sid, isFull);
+        if (_role is LearnerRole learner)
+            learner.ReportDisk();
+        else if (_role is LeadingRole leading)
+            leading.ApplyDiskPolicy();
+        else if (_role is RestingRole && !isFull)
+            BecomeLooking("the disk has enough free space again");
+        AdvanceElection();
+    }
+
+    /// <summary>Reports whether a server's election port is reachable.</summary>
+    public void SetReachable(long sid, bool isReachable)
+    {
+        Election.SetReachable(sid, isReachable, Now);
+        if (!isReachable && _role is RestingRole resting)
+            resting.Miss(sid);
+        AdvanceElection();
+    }
+
+    /// <summary>Reports an incoming connection. Its first packet identifies the learner.</summary>
+    public void LearnerArrived(PeerLink link)
+    {
+        InvariantException.Require(link.IsIncoming, "A learner's connection must be an incoming connection.");
+        link.ArrivedAt = Now;
+    }
+
+    public void LeaderReached(PeerLink link) => _role.LeaderReached(link);
+
+    public void LeaderUnreachable(long sid)
+    {
+        _role.LeaderUnreachable(sid);
+        AdvanceElection();
+    }
+
+    public void Receive(PeerLink link, in QuorumPacketView packet)
+    {
+        if (link.IsOver)
+            return;
+
+        try
+        {
+            if (link is { IsIncoming: true, Learner: null })
+                Admission.Receive(link, packet, _role);
+            else
+                _role.Receive(link, packet);
+        }
+        catch (JuteFormatException malformed)
+        {
+            Violation(link, $"malformed {packet.Type} packet: {malformed.Message}");
+        }
+        catch (QuorumConfigurationException unsupported) when (!link.IsIncoming)
+        {
+            // Apache can commit a configuration that is unsupported here. That leader would be found again at once and send the same, so
+            // wait a tick.
+            Attempts.NextElectionAt = Now + Options.Tick;
+            Violation(link, $"malformed {packet.Type} packet: {unsupported.Message}");
+        }
+
+        AdvanceElection();
+    }
+
+    public void Lost(PeerLink link)
+    {
+        bool wasOver = link.IsOver;
+        link.Close = link.IsOver ? link.Close : LinkCloseReason.RoleChanged;
+        Admission.Forget(link);
+        if (!wasOver)
+            _role.Lost(link);
+        AdvanceElection();
+    }
+
+    /// <summary>Reports that every entry up to a zxid is fsynced.</summary>
+    public void Persisted(Zxid zxid)
+    {
+        History.Persist(zxid);
+        _role.Persisted();
+        AdvanceElection();
+    }
+
+    public void EpochsSaved(int accepted, int current)
+    {
+        Epochs.Saved(accepted, current);
+        _role.EpochsSaved();
+        AdvanceElection();
+    }
+
+    /// <summary>Reports that the log, the snapshots and the tree contain nothing after a zxid.</summary>
+    public void Truncated(Zxid zxid)
+    {
+        Log.CompleteRewrite();
+        History.Truncate(zxid);
+        _role.Truncated();
+        AdvanceElection();
+    }
+
+    /// <summary>Reports that the log does not contain the truncation point. Nothing has changed.</summary>
+    public void TruncationFailed()
+    {
+        Log.CompleteRewrite();
+        _role.TruncationFailed();
+        AdvanceElection();
+    }
+
+    /// <summary>Reports that the received snapshot has durably replaced the tree and the log.</summary>
+    public void SnapshotInstalled(Zxid zxid)
+    {
+        Log.CompleteRewrite();
+        Guard.Replaced(zxid);
+        History.Reset(zxid);
+        _role.Truncated();
+        AdvanceElection();
+    }
+
+    /// <summary>
+    /// Reports bytes that may be only part of a packet or a snapshot. They show that the peer is alive, but may have been sent long ago, so
+    /// they only restart the timers for silence. A learner that does not serve yet sends only small packets, and must complete them.
+    /// </summary>
+    public void BytesArrived(PeerLink link)
+    {
+        if (link.Learner is { Stage: LearnerStage.Active } learner)
+            learner.HeardAt = Now;
+        else if (!link.IsOver)
+            _role.BytesArrived(link);
+    }
+
+    /// <summary>Reports that an incoming snapshot is complete, and which ensemble it belongs to.</summary>
+    public void SnapshotLoaded(PeerLink link, in IdentityView identity = default)
+    {
+        if (link.IsOver)
+            return;
+
+        _role.SnapshotLoaded(link, identity);
+        AdvanceElection();
+    }
+
+    /// <summary>Reports the entry from which the log files can synchronize a learner, or null if a snapshot is better.</summary>
+    public void HistoryLocated(PeerLink link, Zxid? start)
+    {
+        if (!link.IsOver)
+            _role.HistoryLocated(link, start);
+    }
+
+    /// <summary>Reports that the entries up to a zxid were written to a learner's link.</summary>
+    public void HistorySent(PeerLink link, Zxid upTo)
+    {
+        if (!link.IsOver)
+            _role.TransferDone(link, upTo);
+    }
+
+    /// <summary>Reports that a snapshot as of a zxid was written to a learner's link.</summary>
+    public void SnapshotSent(PeerLink link, Zxid zxid) => HistorySent(link, zxid);
+
+    public void Propose(Zxid zxid, ReadOnlySpan<byte> entry)
+    {
+        if (Options.ReconfigEnabled && Context.Events.FindConfiguration(entry) is { } next)
+            ProposeConfiguration(zxid, entry, next);
+        else
+            RequireLeading().Propose(zxid, entry);
+    }
+
+    /// <summary>Proposes an entry that changes the configuration.</summary>
+    public void ProposeConfiguration(Zxid zxid, ReadOnlySpan<byte> entry, QuorumConfiguration next) =>
+        RequireLeading().ProposeConfiguration(zxid, entry, next);
+
+    /// <summary>
+    /// Leader: whether the active followers form a quorum of a configuration. Observers do not count, because they must reconnect to vote.
+    /// </summary>
+    public bool HasQuorumOf(QuorumConfiguration configuration) => _role is LeadingRole leading && leading.HasQuorumOf(configuration);
+
+    /// <summary>
+    /// Leader: queues a <c>sync</c> from a learner, or from a local client if the link is null. Requests are answered in order, once a
+    /// quorum has confirmed the leader and all earlier proposals are committed.
+    /// </summary>
+    public void ConfirmSync(PeerLink? link) => RequireLeading().ConfirmSync(link);
+
+    /// <summary>Leader: disconnects a learner whose requests cannot be queued any longer.</summary>
+    public void GiveUp(PeerLink learner, string why)
+    {
+        if (learner.IsOver)
+            return;
+
+        Context.Close(learner, LinkCloseReason.TooSlow, why);
+        _role.Lost(learner);
+    }
+
+    /// <summary>
+    /// Leader: starts a leadership transfer. See <see cref="IsHandingOver"/> and <see cref="HandOverFailure"/> for its outcome.
+    /// </summary>
+    /// <param name="successor">The successor, or null for the first follower that is ready. This server's id starts a new epoch.</param>
+    /// <returns>False if this server does not lead, there is no candidate, or another transfer is pending.</returns>
+    public bool HandOverTo(long? successor) => _role is LeadingRole leading && leading.HandOverTo(successor);
+
+    /// <summary>Asks a Coordination leader to transfer leadership to this follower.</summary>
+    /// <returns>Whether the request was sent, or this server already leads.</returns>
+    public bool TryAskForLeadership() => _role switch
+    {
+        LeadingRole leading => leading.MayPropose,
+        FollowingRole following => following.TryAskForLeadership(),
+        _ => false,
+    };
+
+    /// <summary>Learner: forwards a client's request to the leader.</summary>
+    /// <param name="asOf">For a Coordination leader: see <see cref="OwnPackets.PutAsOf"/>.</param>
+    /// <returns>False if there is no leader, so that the caller must keep the request.</returns>
+    public bool TryForward(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, IReadOnlyList<AuthId>? identities, Zxid? asOf = null)
+    {
+        if (_role is not LearnerRole { IsServing: true } learner)
+            return false;
+
+        learner.Forward(header, record, identities, asOf);
+        return true;
+    }
+
+    /// <summary>Learner: asks the leader whether a reconnecting client's session is valid.</summary>
+    /// <returns>False if there is no leader.</returns>
+    public bool TryAskRevalidation(RevalidateRequest request)
+    {
+        if (_role is not LearnerRole { IsServing: true } learner)
+            return false;
+
+        learner.AskRevalidation(request);
+        return true;
+    }
+
+    /// <summary>The role that forwards the requests of this member's observers.</summary>
+    public FollowingRole RequireMaster() =>
+        _role as FollowingRole ?? throw new InvariantException($"The operation requires a follower, but this server is {_role.State}.");
+
+    private LeadingRole RequireLeading() =>
+        _role as LeadingRole ?? throw new InvariantException($"The operation requires a leader, but this server is {_role.State}.");
+
+    /// <summary>Resynchronizes from a snapshot, because this member's tree differs from a quorum's.</summary>
+    internal void BecomeDiverged(string reason)
+    {
+        Guard.IsTrusted = false;
+        Guard.Suspect(reason);
+        Context.Note(PeerTraceKind.Diverged, Options.Sid, reason);
+        BecomeLooking("this member must resynchronize");
+    }
+
+    /// <summary>Leaves the current role and starts an election.</summary>
+    internal void BecomeLooking(string reason)
+    {
+        Context.Note(PeerTraceKind.RoleChanged, -1, reason);
+        if (_role is LeadingRole or LearnerRole)
+            EndAttempt(reason);
+        Become(new LookingRole(this), -1);
+    }
+
+    /// <summary>Pauses until the disk has free space.</summary>
+    internal void BecomeResting(string reason)
+    {
+        Context.Note(PeerTraceKind.RoleChanged, -1, reason);
+        Become(new RestingRole(this), -1);
+    }
+
+    /// <summary>Takes a role under the successor that the last leader named, without an election.</summary>
+    /// <param name="isOrderly">See <see cref="PeerStatus.IsOrderly"/>.</param>
+    internal void BecomeAppointed(long leader, string reason, bool isOrderly = false)
+    {
+        PeerState state = IsObserver ? PeerState.Observing : leader == Options.Sid ? PeerState.Leading : PeerState.Following;
+        Context.Note(PeerTraceKind.RoleChanged, leader, reason);
+        var outcome = new ElectionOutcome(state, new Vote(leader, History.Last, Epochs.Current, Election.Round));
+        Become(new LookingRole(this, outcome), -1, isOrderly);
+    }
+
+    /// <summary>Handles an election notification.</summary>
+    public void Receive(long sid, in ElectionNotification notification)
+    {
+        if (!_lists.Admits(sid, notification) || !Votes.Admits(sid, notification))
+        {
+            // The sender may still change its vote to this server, but only if this server is a candidate.
+            Election.NoteSender(sid, Now);
+            AdvanceElection();
+            return;
+        }
+
+        SizeLimit.Identify(sid, notification);
+        if (Membership.IsVoter(sid) && sid != Options.Sid)
+            Heartbeats.Hear(sid, notification, Now);
+        (_role as RestingRole)?.Hear(sid, notification);
+        (_role as LearnerRole)?.Hear(sid, notification);
+        if (_role is LookingRole looking)
+            looking.Receive(sid, notification);
+        else
+            Election.Receive(sid, notification, Now);
+        if (_role is LeadingRole leading)
+            leading.Hear(sid, notification);
+        AdvanceElection();
+    }
+
+    internal void BeginElection()
+    {
+        Candidacy candidacy = new(Membership.ToElectorate(), IsObserver, Guard.ReportedLast, Epochs.Current, History.Agreed);
+        Election.Begin(candidacy with { OnlyVotes = Votes.Join.IsPending }, Now);
+    }
+
+    private void EndAttempt(string reason)
+    {
+        if (_role is LeadingRole && !Status.IsEstablished)
+            Election.FailToLead();
+        Attempts.End(Status.IsEstablished, Now);
+        if (Attempts.Failures >= FailuresBeforeWarning)
+            Context.Note(PeerTraceKind.CannotFollow, Status.Leader, $"{Attempts.Failures} attempts in a row have failed ({reason})");
+    }
+
+    private void Become(Role next, long leader, bool isOrderly = false)
+    {
+        _role.Leave();
+        (_role, _roleSince) = (next, Now);
+        SetStatus(new PeerStatus(next.State, leader, 0, false, default, IsOrderly: isOrderly, IsResting: next is RestingRole));
+        next.Enter();
+        if (next is not LookingRole)
+            Admission.RoleChanged(next);
+    }
+
+    /// <summary>Takes the role that the election has decided, if any, and sends the election's notifications.</summary>
+    private void AdvanceElection()
+    {
+        if (!IsTrusted && _role is LookingRole { IsElecting: true } && Election.Outcome is null && _lists.IsEnsembleNew)
+        {
+            Guard.IsTrusted = true;
+            BeginElection();
+        }
+
+        while (_role is LookingRole { IsElecting: true } && Election.Outcome is { } outcome)
+        {
+            if (outcome.State != PeerState.Looking)
+            {
+                Take(outcome);
+                break;
+            }
+
+            if (outcome.NewConfiguration is { } newer)
+                Changes.Activate(newer);
+            BeginElection();
+        }
+
+        Votes.ReportObstacles(Now - _roleSince);
+        Votes.AnswerOtherEnsemble();
+        foreach (OutgoingNotification outgoing in Election.Outbox)
+            Outbox.Network.Add(new NetworkOrder(NetworkOrderKind.Notify, outgoing.To, Votes.Stamp(outgoing.Notification)));
+        Election.Outbox.Clear();
+    }
+
+    private void Take(ElectionOutcome outcome)
+    {
+        long leader = outcome.Vote.Leader;
+        Attempts.Begin(leader, Now);
+        Statistics.ElectionTime.Add(Now - _roleSince);
+
+        // The host repeats each link's last notification as a heartbeat while the event loop is busy, so it must show the new role.
+        // It also repeats it to a voter that returns without its disk, which must not take this member for an empty one.
+        foreach (long voter in Election.Electorate.Voters)
+        {
+            if (voter != Options.Sid && !IsObserver && (Options.StoresMembers || Heartbeats.WantsAnnouncements(voter)))
+                Election.Announce(voter);
+        }
+
+        Context.Note(PeerTraceKind.RoleChanged, leader, $"{outcome.State}, local history ends at {History.Last}");
+        Role next = outcome.State switch
+        {
+            PeerState.Leading => new LeadingRole(this),
+            PeerState.Following => new FollowingRole(this, leader),
+            _ => new ObservingRole(this, leader),
+        };
+        Become(next, leader);
     }
 }

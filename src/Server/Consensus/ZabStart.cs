@@ -10,7 +10,7 @@ namespace Coordination.Server.Consensus;
 /// <param name="Configuration">The committed configuration.</param>
 /// <param name="Proposed">A newer configuration that is not known to be committed.</param>
 /// <param name="Recent">The tail of the log, which the member copies and releases.</param>
-/// <param name="IsTrusted">See <see cref="ZabPeer.IsTrusted"/>.</param>
+/// <param name="IsTrusted">See <see cref="HistoryGuard.IsTrusted"/>.</param>
 internal sealed record ZabStart(
     Zxid Last, int AcceptedEpoch, int CurrentEpoch, QuorumConfiguration Configuration, QuorumConfiguration? Proposed = null,
     RecentEntries? Recent = null, bool IsTrusted = true)

@@ -221,7 +221,7 @@ public sealed class FollowerScriptTests
         (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 5)] = Voters(3);
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
-        script.Turn(core => core.See(change, 0));
+        script.Turn(core => core.Changes.See(change, 0));
         link.Hears("LeaderInfo 0x300000000 00010000", bySnapshot ? "Snapshot 0x100000004" : "Diff 0x100000004");
         if (bySnapshot)
             script.Turn(core => core.SnapshotLoaded(link.Link));
@@ -242,7 +242,7 @@ public sealed class FollowerScriptTests
         (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
         byte[] announced = Encoding.UTF8.GetBytes($"{Voters(isKnown ? 3 : 2)}\nversion={(isKnown ? change.Version : 0):x}");
-        script.Turn(core => core.See(change, 0));
+        script.Turn(core => core.Changes.See(change, 0));
         link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x300000003");
         script.Turn(core => core.SnapshotLoaded(link.Link));
 
@@ -376,7 +376,7 @@ public sealed class FollowerScriptTests
     [InlineData("Truncate 0x100000007", true)]
     public void Untrusted_server_reports_no_history_until_it_has_installed_a_snapshot(string plan, bool isRefused)
     {
-        CoreScript script = new(sid: 1, voters: 3, isTrusted: false);
+        CoreScript script = new(sid: 1, voters: 3, starts: static start => start with { IsTrusted = false });
         Assert.All(script.Network, static order => Assert.Equal(-1, order.Notification.Zxid.Value));
         foreach ((long from, PeerState state) in ((long, PeerState)[])[(3, PeerState.Following), (2, PeerState.Leading)])
         {

@@ -92,7 +92,7 @@ public sealed class IntegrityScriptTests
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(1, 500), 2));
         link.Hears(
             $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002", "Truncate 0x1000001f4");
-        Assert.Equal((true, Z(1, 1000), 2), (link.IsClosed, script.Core.History.Last, script.Core.SnapshotWantedIn));
+        Assert.Equal((true, Z(1, 1000), 2), (link.IsClosed, script.Core.History.Last, script.Core.Guard.SnapshotWantedIn));
     }
 
     [Fact]
@@ -203,8 +203,9 @@ public sealed class IntegrityScriptTests
     [InlineData(0u, false, true)]
     public void Empty_members_elect_no_leader_while_a_damaged_standalone_server_has_data(uint committed, bool hasFiles, bool leads)
     {
-        CoreScript damaged = new(sid: 1, voters: 3, options: Extended, isTrusted: false, starts: start => start with
+        CoreScript damaged = new(sid: 1, voters: 3, options: Extended, starts: start => start with
         {
+            IsTrusted = false,
             Record = CommitRecord.None with { Committed = Z(0, committed) },
             IsSuspect = hasFiles,
         });

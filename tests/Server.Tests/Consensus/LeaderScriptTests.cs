@@ -282,7 +282,8 @@ public sealed class LeaderScriptTests
     public void Leader_that_commits_its_own_removal_transfers_to_the_most_recently_heard_follower()
     {
         QuorumConfiguration without = new SmallWorld(voters: 4).Configuration.WithVersion(Z(1, 1).Value);
-        var script = new CoreScript(sid: 5, voters: 5, last: Z(1, 1), accepted: 1, current: 1, proposed: without);
+        var script = new CoreScript(sid: 5, voters: 5, last: Z(1, 1), accepted: 1, current: 1,
+            starts: start => start with { Proposed = without });
         for (long sid = 1; sid < 5; sid++)
             script.Vote(from: sid, leader: 5, Z(1, 1), epoch: 1);
         ScriptLink[] followers = [.. Enumerable.Range(1, 3).Select(sid => script.Comes(isOwn: true, sid, accepted: 1))];

@@ -75,12 +75,12 @@ public sealed class ReplicationLagTests
         Zxid[] zxids = [.. Enumerable.Range(1, (Lag / EntryBytes) + 1).Select(static i => Zxid.Create(1, (uint)i))];
         leader.Hears([.. zxids.Select(static zxid => CoreScript.Packet("Proposal", zxid))]);
         leader.Hears([.. zxids[..^1].Select(static zxid => $"Commit {zxid}")]);
-        Assert.False(ReplicationLag.IsDiskBehind(follower.Core, leader.Link));
+        Assert.False(follower.Core.IsDiskBehind(leader.Link));
 
         leader.Hears($"Commit {zxids[^1]}");
-        Assert.True(ReplicationLag.IsDiskBehind(follower.Core, leader.Link));
+        Assert.True(follower.Core.IsDiskBehind(leader.Link));
         follower.Release();
-        Assert.False(ReplicationLag.IsDiskBehind(follower.Core, leader.Link));
+        Assert.False(follower.Core.IsDiskBehind(leader.Link));
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ReplicationLagTests
             leader.Hears(CoreScript.Packet("Proposal", Zxid.Create(1, i)), $"Commit {Zxid.Create(1, i)}");
         }
 
-        Assert.Equal((true, 1), (leader.IsClosed, follower.Core.SnapshotWantedIn));
+        Assert.Equal((true, 1), (leader.IsClosed, follower.Core.Guard.SnapshotWantedIn));
     }
 
     [Theory]

@@ -39,6 +39,18 @@ internal sealed record ElectionOptions
 
     /// <summary>A lower maximum for a server without a vote, which learns of a new leader only by asking again.</summary>
     public int MaxIntervalWithoutVote { get; init; } = 5_000;
+
+    public static ElectionOptions From(ZabOptions options) => new()
+    {
+        MyId = options.Sid,
+        AdoptsConfigurations = options.ReconfigEnabled,
+        AdoptsAnyFirstVersion = options.StoresMembers,
+        MaxEpochJump = options.MaxEpochJump,
+        MinInterval = options.MinNotificationInterval,
+        MaxInterval = options.MaxNotificationInterval,
+        Timeout = options.ElectionTimeout,
+        HeartbeatTimeout = options.HeartbeatTimeout,
+    };
 }
 
 /// <summary>This server's input to an election.</summary>

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
 using Coordination.Server.Consensus.Leading;
 
 namespace Coordination.Server.Consensus.Integrity;
@@ -7,8 +8,9 @@ namespace Coordination.Server.Consensus.Integrity;
 /// The leader's comparison of all trees at one zxid, held when a member joins or sees a mismatch. A member that differs from a quorum must
 /// resynchronize. Without a quorum for one digest, no member does. A copy only repeats its source, so it counts in no such quorum.
 /// </summary>
-/// <param name="peer">The leader.</param>
-internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
+internal sealed class DigestAudit(
+    PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, DigestProbe digests,
+    LearnerSet learners)
 {
     private readonly SortedDictionary<long, (LearnerProgress? Learner, ulong Digest)> _answers = [];
     private readonly List<LearnerProgress> _awaited = [];
@@ -49,7 +51,7 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
             return verdict;
 
         // A lasting mismatch is reported after every comparison.
-        if (_hasNewcomer || (!_isRunning && (_hasMismatch || peer.Digests.HasMismatch) && peer.Now - _startedAt >= peer.Options.Tick))
+        if (_hasNewcomer || (!_isRunning && (_hasMismatch || digests.HasMismatch) && context.Now - _startedAt >= context.Options.Tick))
             Start();
         return null;
     }
@@ -59,29 +61,29 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
 
     private void Start()
     {
-        (_at, _startedAt, _isRunning, _hasNewcomer, _hasMismatch) = (peer.History.Last, peer.Now, true, false, false);
+        (_at, _startedAt, _isRunning, _hasNewcomer, _hasMismatch) = (history.Last, context.Now, true, false, false);
         _answers.Clear();
         _awaited.Clear();
         _copies.Clear();
-        if (peer.Guard.Has(HistoryTraits.Copy))
-            _copies.Add(peer.Options.Sid);
-        peer.Digests.Ask(_at, leader: null);
+        if (guard.Has(HistoryTraits.Copy))
+            _copies.Add(context.Options.Sid);
+        digests.Ask(_at, leader: null);
         foreach (LearnerProgress learner in learners)
         {
             if (learner is not { Stage: LearnerStage.Active, IsExtended: true })
                 continue;
             _awaited.Add(learner);
-            IntegrityPackets.Send(peer.Outbox, learner.Link, IntegrityPackets.AskDigest, _at);
+            IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.AskDigest, _at);
         }
     }
 
     private string? Evaluate()
     {
-        long me = peer.Options.Sid;
-        if (peer.Digests.Answer is { } own)
+        long me = context.Options.Sid;
+        if (digests.Answer is { } own)
             _answers[me] = (null, own);
         _awaited.RemoveAll(static learner => learner.Link.IsOver);
-        _isRunning = (_awaited.Count > 0 || !_answers.ContainsKey(me)) && peer.Now - _startedAt < peer.Options.SyncMilliseconds;
+        _isRunning = (_awaited.Count > 0 || !_answers.ContainsKey(me)) && context.Now - _startedAt < context.Options.SyncMilliseconds;
         if (AreEqual())
         {
             ConfirmCopies();
@@ -94,7 +96,7 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
         {
             string digests = string.Join(", ", _answers.Select(
                 answer => $"server {answer.Key} has {answer.Value.Digest:x}{(_copies.Contains(answer.Key) ? " (a copy)" : "")}"));
-            peer.Guard.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {digests}");
+            context.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {digests}");
         }
 
         return null;
@@ -115,7 +117,7 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
     /// <summary>If no voter has another tree, a copy repeats no side of a difference, and is a witness of later ones.</summary>
     private void ConfirmCopies()
     {
-        if (_copies.Count == 0 || !peer.Election.Electorate.Voters.All(_answers.ContainsKey))
+        if (_copies.Count == 0 || !election.Electorate.Voters.All(_answers.ContainsKey))
             return;
 
         foreach ((long sid, (LearnerProgress? learner, _)) in _answers)
@@ -123,9 +125,9 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
             if (!_copies.Remove(sid))
                 continue;
             if (learner is null)
-                peer.Guard.Set(HistoryTraits.Copy, isSet: false);
+                guard.Set(HistoryTraits.Copy, isSet: false);
             else if (!learner.Link.IsOver)
-                IntegrityPackets.Send(peer.Outbox, learner.Link, IntegrityPackets.Confirmed, _at);
+                IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.Confirmed, _at);
         }
     }
 
@@ -133,7 +135,7 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
     {
         foreach ((_, ulong candidate) in _answers.Values)
         {
-            QuorumTally tally = peer.Membership.NewTally();
+            QuorumTally tally = membership.NewTally();
             foreach ((long sid, (LearnerProgress? learner, ulong digest)) in _answers)
             {
                 if (digest == candidate && learner is not { IsObserver: true } && !_copies.Contains(sid))
@@ -158,8 +160,8 @@ internal sealed class DigestAudit(ZabPeer peer, LearnerSet learners)
             isOwnWrong |= learner is null;
             if (learner is not { Link.IsOver: false })
                 continue;
-            IntegrityPackets.Send(peer.Outbox, learner.Link, IntegrityPackets.Diverged, _at);
-            peer.Guard.Report(PeerTraceKind.LearnerRefused, sid, $"{Explain(_at)}, so it resynchronizes");
+            IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.Diverged, _at);
+            context.Report(PeerTraceKind.LearnerRefused, sid, $"{Explain(_at)}, so it resynchronizes");
         }
 
         return isOwnWrong;

@@ -1,39 +1,48 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>Tracks what this member knows to be committed, which ensemble it belongs to, and whether its own data can be trusted.</summary>
-internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSuspect, int quarantineRoom)
+internal sealed class HistoryGuard(PeerContext context, History history, CommitRecord saved, ZabStart start)
 {
-    private const int ReportInterval = 60_000;
-    private const int MaxReports = 256;
-
-    private readonly Dictionary<(PeerTraceKind Kind, long Sid), long> _reportedAt = [];
-    private int _quarantineRoom = quarantineRoom;
-    private HistoryTraits _traits = start.Traits;
+    private int _quarantineRoom = start.QuarantineRoom;
+    private HistoryTraits _traits = saved.Traits;
     private IdentityView _identity =
-        start.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, start.Id, start.ChosenAt, start.Committed, IsCommitted: true);
+        saved.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, saved.Id, saved.ChosenAt, saved.Committed, IsCommitted: true);
+
+    /// <summary>
+    /// Whether the history is complete. A lost disk leaves an empty history, without the entries that this server acknowledged. Such a
+    /// member could elect a leader that lacks them, so it has no vote until it has a leader's snapshot.
+    /// </summary>
+    public bool IsTrusted { get; set; } = start.IsTrusted;
+
+    /// <summary>The last zxid that this server reports in votes and in ACKEPOCH.</summary>
+    public Zxid ReportedLast => IsTrusted ? history.Last : Vote.Untrusted;
+
+    /// <summary>The epoch in which a DIFF or TRUNC failed, so that the next attempt asks for a snapshot; otherwise 0.</summary>
+    public int SnapshotWantedIn { get; set; }
 
     /// <summary>What this member's tree says about the ensemble.</summary>
-    public IdentityView Identity => _identity with { IsCommitted = _identity.Id != Guid.Empty && _identity.ChosenAt <= peer.History.Agreed };
+    public IdentityView Identity => _identity with { IsCommitted = _identity.Id != Guid.Empty && _identity.ChosenAt <= history.Agreed };
 
     /// <summary>Where the committed history changes its epoch.</summary>
-    public EpochGaps Gaps { get; private set; } = start.Gaps;
+    public EpochGaps Gaps { get; private set; } = saved.Gaps;
 
     /// <summary>Whether the local files go to the quarantine folder when a snapshot replaces them.</summary>
-    public bool IsSuspect { get; private set; } = isSuspect;
+    public bool IsSuspect { get; private set; } = start.IsSuspect;
 
     /// <summary>Whether an operator has accepted the loss of the local history, and the member has not served since.</summary>
-    public bool MayDiscard { get; set; }
+    public bool MayDiscard { get; set; } = start.MayDiscard;
 
     /// <summary>
     /// The record of a history that an operator has given up. It does not bind this member, but stays on disk until a snapshot replaces
     /// that history, so that the operator can take the decision back.
     /// </summary>
-    public CommitRecord? Rejected { get; set; }
+    public CommitRecord? Rejected { get; set; } = start.Rejected;
 
     /// <inheritdoc cref="CommitRecord.MatchedAt"/>
-    public Zxid MatchedAt { get; set; } = start.MatchedAt;
+    public Zxid MatchedAt { get; set; } = saved.MatchedAt;
 
     /// <summary>Whether the quarantine folder has reached its limit.</summary>
     public bool IsQuarantineFull => _quarantineRoom <= 0;
@@ -46,8 +55,7 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
             if (Rejected is { } rejected)
                 return rejected;
 
-            History history = peer.History;
-            Zxid committed = peer.IsTrusted && history.Persisted < history.Agreed ? history.Persisted : history.Agreed;
+            Zxid committed = IsTrusted && history.Persisted < history.Agreed ? history.Persisted : history.Agreed;
             CommitRecord record = new(committed, Guid.Empty, Zxid.Zero, Gaps) { Traits = _traits, MatchedAt = MatchedAt };
             return _identity.Id != Guid.Empty && _identity.ChosenAt <= committed
                 ? record with { Id = _identity.Id, ChosenAt = _identity.ChosenAt }
@@ -83,7 +91,7 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
     public void Suspect(string reason)
     {
         IsSuspect = true;
-        peer.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.Suspect, peer.Outbox.Log.Entries.Count, Reason: reason));
+        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.Suspect, context.Outbox.Log.Entries.Count, Reason: reason));
     }
 
     /// <summary>A leader's snapshot has replaced the local files. Its file has the digest of the tree that was written.</summary>
@@ -91,20 +99,8 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
     {
         if (IsSuspect)
             _quarantineRoom--;
-        IsSuspect = false;
+        (IsSuspect, IsTrusted) = (false, true);
         (_traits, MatchedAt, Rejected) = (HistoryTraits.Copy, snapshot, null);
-    }
-
-    /// <summary>Reports a lasting problem, at most once a minute for each server.</summary>
-    public void Report(PeerTraceKind kind, long sid, string detail)
-    {
-        if (_reportedAt.TryGetValue((kind, sid), out long at) && peer.Now - at < ReportInterval)
-            return;
-
-        if (_reportedAt.Count >= MaxReports)
-            _reportedAt.Clear();
-        _reportedAt[(kind, sid)] = peer.Now;
-        peer.Note(kind, sid, detail);
     }
 
     /// <summary>Reports and returns true if another server's tree comes from a different history.</summary>
@@ -113,7 +109,7 @@ internal sealed class HistoryGuard(ZabPeer peer, CommitRecord start, bool isSusp
         if (!Identity.Contradicts(other))
             return false;
 
-        Report(
+        context.Report(
             PeerTraceKind.ForeignMember, sid,
             $"it has data of {other.Name} up to {other.TreeAt}, and this member has data of {Identity.Name} up to {Identity.TreeAt}");
         return true;

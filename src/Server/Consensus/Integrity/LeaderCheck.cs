@@ -6,51 +6,50 @@ namespace Coordination.Server.Consensus.Integrity;
 /// Decides, step by step, whether a learner may take a leader's history. It may not if that would lose a transaction that it knows to be
 /// committed. Each check reports its finding and returns why the learner refuses, or null.
 /// </summary>
-/// <param name="peer">The learner.</param>
 /// <param name="leader">The leader or observer master.</param>
-internal sealed class LeaderCheck(ZabPeer peer, long leader)
+internal sealed class LeaderCheck(PeerContext context, PeerLog log, HistoryGuard guard, VoteFilter votes, long leader)
 {
     private const string Foreign = "it has the data of another ensemble";
 
     /// <summary>What the leader knows of its history. Apache ZooKeeper and release 0.1.0 say nothing.</summary>
     public EpochGaps Gaps { get; private set; } = EpochGaps.None;
 
-    private Zxid Agreed => peer.History.Agreed;
+    private Zxid Agreed => log.History.Agreed;
 
     /// <summary>The leader has described its history.</summary>
     public string? CheckHistory(LeaderHistory history)
     {
         Gaps = history.Gaps;
-        if (peer.Guard.IsForeign(leader, history.Identity))
+        if (guard.IsForeign(leader, history.Identity))
             return StayOut(Foreign);
 
         // After a fork, equal zxids can name different transactions, so only a snapshot is safe. This leader has a quorum without the member.
-        if (peer.Guard.MayDiscard && history.Epoch > 0)
+        if (guard.MayDiscard && history.Epoch > 0)
         {
-            peer.GiveUpHistory();
+            guard.IsTrusted = false;
             return null;
         }
 
-        if ((Gaps.FindFork(peer.Guard.Gaps) ?? Gaps.FindSkip(Agreed)) is { } end)
+        if ((Gaps.FindFork(guard.Gaps) ?? Gaps.FindSkip(Agreed)) is { } end)
             return Lacks(end);
 
         // A winner that is behind and not established yet is part of a normal election. It will not get a quorum.
         if (history.Epoch == 0)
             return null;
-        if (history.Epoch >= peer.Epochs.Current)
+        if (history.Epoch >= log.Epochs.Current)
         {
             // An established leader that has this member's history ends an earlier refusal, even if the synchronization then fails.
-            peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: false);
+            guard.Set(HistoryTraits.RefusedLeader, isSet: false);
             return history.Last < Agreed ? Lacks(history.Last) : null;
         }
 
         // The leader may only have been deposed a moment ago, so this is no reason to refuse it in later elections.
-        string why = $"it leads epoch {history.Epoch} and lacks the later epoch {peer.Epochs.Current}, with transactions up to {peer.History.Last}";
-        return ReportRefusal(why);
+        return ReportRefusal(
+            $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
     }
 
     /// <summary>The learner is about to ask for the history.</summary>
-    public string? CheckRoom() => peer.Guard.IsSuspect ? RequireQuarantine() : null;
+    public string? CheckRoom() => guard.IsSuspect ? RequireQuarantine() : null;
 
     /// <summary>The leader begins to send a snapshot, which will replace all local files.</summary>
     public string? CheckSnapshot(Zxid zxid)
@@ -64,10 +63,10 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
     /// <summary>The snapshot is loaded, and says this about its ensemble.</summary>
     public string? CheckTree(in IdentityView tree)
     {
-        if (!peer.Guard.IsForeign(leader, tree))
+        if (!guard.IsForeign(leader, tree))
             return null;
 
-        peer.Votes.Shun(peer.Election.Current);
+        votes.ShunWinner();
         return StayOut(Foreign);
     }
 
@@ -80,25 +79,25 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
     public void BeforeInstallation()
     {
         // Recorded this early, so that a crash right after the installation does not turn the copy into a witness.
-        peer.Guard.Set(HistoryTraits.Copy, isSet: true);
+        guard.Set(HistoryTraits.Copy, isSet: true);
         if (MayHoldOnlyCopy)
-            peer.Guard.Suspect($"the leader lacks transaction {peer.History.Last}, and nothing records whether it was committed");
+            guard.Suspect($"the leader lacks transaction {log.History.Last}, and nothing records whether it was committed");
     }
 
     /// <summary>
     /// Whether the leader lacks the end of a history that has no record of what was committed, as Apache ZooKeeper and release 0.1.0 leave it.
     /// </summary>
     public bool MayHoldOnlyCopy =>
-        peer.IsTrusted && peer.Guard is { IsSuspect: false, MayDiscard: false } && Agreed == Zxid.Zero
-        && peer.History.Last.Counter > 0 && Gaps.FindSkip(peer.History.Last) is not null;
+        guard.IsTrusted && guard is { IsSuspect: false, MayDiscard: false } && Agreed == Zxid.Zero
+        && log.History.Last.Counter > 0 && Gaps.FindSkip(log.History.Last) is not null;
 
     private string? RequireQuarantine()
     {
-        if (!peer.Guard.IsQuarantineFull)
+        if (!guard.IsQuarantineFull)
             return null;
 
         const string Why = "the quarantine folder is full";
-        peer.Guard.Report(PeerTraceKind.QuarantineFull, peer.Options.Sid, Why);
+        context.Report(PeerTraceKind.QuarantineFull, context.Options.Sid, Why);
         return Why;
     }
 
@@ -106,21 +105,21 @@ internal sealed class LeaderCheck(ZabPeer peer, long leader)
 
     private string Refuse(string why)
     {
-        peer.Votes.Shun(peer.Election.Current);
+        votes.ShunWinner();
         return ReportRefusal(why);
     }
 
     // Only this report tells the operator that accept-data-loss gives up the history, so only it selects that meaning.
     private string ReportRefusal(string why)
     {
-        peer.Guard.Report(PeerTraceKind.LeaderRefused, leader, why);
-        peer.Guard.Set(HistoryTraits.RefusedLeader, isSet: true);
+        context.Report(PeerTraceKind.LeaderRefused, leader, why);
+        guard.Set(HistoryTraits.RefusedLeader, isSet: true);
         return StayOut(why);
     }
 
     private string StayOut(string why)
     {
-        peer.Guard.Set(HistoryTraits.KeptOut, isSet: true);
+        guard.Set(HistoryTraits.KeptOut, isSet: true);
         return why;
     }
 }

@@ -7,9 +7,10 @@ namespace Coordination.Server.Consensus.Integrity;
 /// Protects a member whose settings can name other voters at each start (<see cref="ZabOptions.StoresMembers"/>). The first leader versions
 /// the list, and from then on only a reconfiguration changes it. Before that, nothing orders two lists, so their members ignore each other.
 /// </summary>
-/// <param name="peer">The member.</param>
 /// <param name="mayBootstrap">See <see cref="ZabStart.MayBootstrap"/>.</param>
-internal sealed class MemberListGuard(ZabPeer peer, bool mayBootstrap)
+internal sealed class MemberListGuard(
+    PeerContext context, PeerLog log, Membership membership, HistoryGuard guard, LeaderElection election, bool mayBootstrap,
+    Action<string> becomeLooking)
 {
     // The servers whose last notification showed an election with this member's list, and no history.
     private readonly HashSet<long> _empty = [];
@@ -19,30 +20,30 @@ internal sealed class MemberListGuard(ZabPeer peer, bool mayBootstrap)
     /// only copy of a write that this member acknowledged before it lost its disk.
     /// </summary>
     public bool IsEnsembleNew =>
-        mayBootstrap && peer.Epochs.Current == 0 && peer.History.Last == Zxid.Zero && IsUnversioned
-        && peer.Election.Electorate.Voters.All(voter => voter == peer.Options.Sid || _empty.Contains(voter));
+        mayBootstrap && log.Epochs.Current == 0 && log.History.Last == Zxid.Zero && IsUnversioned
+        && election.Electorate.Voters.All(voter => voter == context.Options.Sid || _empty.Contains(voter));
 
-    private bool IsUnversioned => peer.Membership.Committed.Version == 0;
+    private bool IsUnversioned => membership.Committed.Version == 0;
 
     /// <summary>Whether a notification may be counted and answered as usual.</summary>
     public bool Admits(long sid, in ElectionNotification notification)
     {
-        if (!peer.Options.StoresMembers || !IsUnversioned)
+        if (!context.Options.StoresMembers || !IsUnversioned)
             return true;
 
         _empty.Remove(sid);
         if (notification.Configuration is not { } text || LeaderElection.Read(text) is not { Version: 0 } theirs)
             return true;
 
-        if (!peer.Election.Electorate.HasSameVoters(theirs))
+        if (!election.Electorate.HasSameVoters(theirs))
         {
-            string voters = ZabPeer.NameServers(Quorum.Of(theirs).Voters.ToArray());
-            string own = ZabPeer.NameServers(peer.Membership.CommittedQuorum.Voters.ToArray());
-            peer.Guard.Report(PeerTraceKind.VotersDiffer, sid, $"it lists {voters}, and this member lists {own}");
+            string voters = PeerTrace.NameServers(Quorum.Of(theirs).Voters.ToArray());
+            string own = PeerTrace.NameServers(membership.CommittedQuorum.Voters.ToArray());
+            context.Report(PeerTraceKind.VotersDiffer, sid, $"it lists {voters}, and this member lists {own}");
             return false;
         }
 
-        if (notification.State == PeerState.Looking && !Founding.ShowsHistory(notification) && peer.Membership.IsVoter(sid))
+        if (notification.State == PeerState.Looking && !Founding.ShowsHistory(notification) && membership.IsVoter(sid))
             _empty.Add(sid);
         return true;
     }
@@ -53,11 +54,11 @@ internal sealed class MemberListGuard(ZabPeer peer, bool mayBootstrap)
     /// </summary>
     public void HearForeign(long sid, bool hasLeader)
     {
-        if (!peer.Options.StoresMembers || !hasLeader || !peer.IsTrusted || !peer.Membership.IsVoter(sid))
+        if (!context.Options.StoresMembers || !hasLeader || !guard.IsTrusted || !membership.IsVoter(sid))
             return;
 
-        peer.Guard.Report(PeerTraceKind.OtherEnsembleServes, sid, "it serves another ensemble");
-        peer.GiveUpHistory();
-        peer.BecomeLooking($"server {sid} serves another ensemble");
+        context.Report(PeerTraceKind.OtherEnsembleServes, sid, "it serves another ensemble");
+        guard.IsTrusted = false;
+        becomeLooking($"server {sid} serves another ensemble");
     }
 }

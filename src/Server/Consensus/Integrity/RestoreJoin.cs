@@ -8,25 +8,26 @@ namespace Coordination.Server.Consensus.Integrity;
 /// leader is therefore the restored member, which leaves the restore's epoch before any other does. While that member is a candidate in this
 /// epoch, nothing has been acknowledged, and the copy is complete.
 /// </summary>
-/// <param name="peer">The member.</param>
 /// <param name="epoch">The epoch of the restore, or null if the member was not joined.</param>
-internal sealed class RestoreJoin(ZabPeer peer, int? epoch)
+internal sealed class RestoreJoin(
+    PeerContext context, PeerLog log, Membership membership, HistoryGuard guard, int? epoch, Action<string> becomeLooking)
 {
     /// <summary>Whether the member has not synchronized with a leader since it was joined.</summary>
-    public bool IsPending => peer.Epochs.Current == epoch;
+    public bool IsPending => log.Epochs.Current == epoch;
 
     /// <summary>Whether the member is in an election without a vote, because it has not heard the restored member.</summary>
     public bool IsWaiting =>
-        IsPending && peer is { IsTrusted: false, IsObserver: false, Guard.IsSuspect: false, Status: { State: PeerState.Looking, IsResting: false } };
+        IsPending && guard is { IsTrusted: false, IsSuspect: false } && !membership.IsObserver(context.Options)
+        && context.Status is { State: PeerState.Looking, IsResting: false };
 
     /// <summary>Gives the member its vote if a notification is the restored member's candidacy for the first election.</summary>
     public void Hear(long sid, in ElectionNotification notification)
     {
         if (IsWaiting && notification.State == PeerState.Looking && notification.Leader == sid && notification.PeerEpoch == epoch
-            && notification.Zxid == peer.History.Last && peer.Membership.IsVoter(sid))
+            && notification.Zxid == log.History.Last && membership.IsVoter(sid))
         {
-            peer.IsTrusted = true;
-            peer.BecomeLooking($"server {sid} was restored first and has not led yet");
+            guard.IsTrusted = true;
+            becomeLooking($"server {sid} was restored first and has not led yet");
         }
     }
 }

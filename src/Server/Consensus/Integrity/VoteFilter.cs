@@ -4,7 +4,9 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>Keeps votes from and for members with the wrong history out of the election.</summary>
-internal sealed class VoteFilter(ZabPeer peer, RestoreJoin join)
+internal sealed class VoteFilter(
+    PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, MemberListGuard lists,
+    RestoreJoin join)
 {
     private const int AnswerInterval = 1000;
     private const int MaxUnanswered = 64;
@@ -30,71 +32,72 @@ internal sealed class VoteFilter(ZabPeer peer, RestoreJoin join)
     /// <summary>Adds this member's identity to a notification. Apache ZooKeeper and release 0.1.0 ignore it.</summary>
     public ElectionNotification Stamp(in ElectionNotification notification)
     {
-        if (peer.Options.ProtocolVersion < LearnerInfo.ExtendedVersion)
+        if (context.Options.ProtocolVersion < LearnerInfo.ExtendedVersion)
             return notification;
 
         // Without a vote, only the epoch shows empty members that this one has history, and a former standalone server is in epoch 0.
         bool hidesHistory = notification.Zxid == Vote.Untrusted && notification.PeerEpoch == 0
-            && (peer.Guard.IsSuspect || peer.History.Agreed > Zxid.Zero);
-        return notification with { Extension = peer.Guard.Identity.Format(), PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch };
+            && (guard.IsSuspect || history.Agreed > Zxid.Zero);
+        return notification with { Extension = guard.Identity.Format(), PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch };
     }
 
     /// <summary>Whether a notification may be counted and answered as usual.</summary>
     public bool Admits(long sid, in ElectionNotification notification)
     {
         bool isLooking = notification.State == PeerState.Looking;
-        if (peer.Guard.IsForeign(sid, IdentityView.Parse(notification.Extension)))
+        if (guard.IsForeign(sid, IdentityView.Parse(notification.Extension)))
         {
             Refuse(sid, notification);
-            peer.Lists.HearForeign(sid, hasLeader: !isLooking);
+            lists.HearForeign(sid, hasLeader: !isLooking);
             return false;
         }
 
         _foreign.Remove(sid);
         join.Hear(sid, notification);
-        if (isLooking && notification.Leader == sid && peer.Membership.IsVoter(sid))
+        if (isLooking && notification.Leader == sid && membership.IsVoter(sid))
             _epochs[sid] = notification.Zxid == Vote.Untrusted ? 0 : notification.PeerEpoch;
 
         // A member without data repeats any vote. It still needs an answer once there is a leader.
-        return !isLooking || peer.Election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
+        return !isLooking || election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
     }
 
     /// <summary>Reports what keeps this member from electing a leader, if anything does.</summary>
     /// <param name="waited">The time in the current role, in milliseconds.</param>
     public void ReportObstacles(long waited)
     {
-        if (peer.Election.Refused is { } refused)
+        if (election.Refused is { } refused)
         {
-            peer.Election.Refused = null;
-            string missing = $"the candidate lacks committed transactions up to {peer.History.Agreed}";
-            peer.Guard.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
+            election.Refused = null;
+            string missing = $"the candidate lacks committed transactions up to {history.Agreed}";
+            context.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
         }
 
-        if (waited >= FoundingDelayBeforeWarning && peer.Election.Awaited is { } holder)
-            peer.Guard.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
+        if (waited >= FoundingDelayBeforeWarning && election.Awaited is { } holder)
+            context.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
         if (waited >= FoundingDelayBeforeWarning && join.IsWaiting)
-            peer.Guard.Report(PeerTraceKind.AwaitsRestoredMember, peer.Options.Sid, "it has not heard the restored member");
+            context.Report(PeerTraceKind.AwaitsRestoredMember, context.Options.Sid, "it has not heard the restored member");
 
-        if (peer.Election.Missing is { } silent)
+        if (election.Missing is { } silent)
         {
-            peer.Election.Missing = null;
-            peer.Note(PeerTraceKind.NoQuorum, -1, $"no response from {ZabPeer.NameServers(silent)} for {peer.Options.ElectionTimeout} ms");
+            election.Missing = null;
+            context.Note(PeerTraceKind.NoQuorum, -1,
+                $"no response from {PeerTrace.NameServers(silent)} for {context.Options.ElectionTimeout} ms");
         }
     }
 
     /// <summary>Answers the unlisted servers of another ensemble, once this member has a leader.</summary>
     public void AnswerOtherEnsemble()
     {
-        if (_unanswered.Count == 0 || peer.Election.State == PeerState.Looking)
+        if (_unanswered.Count == 0 || election.State == PeerState.Looking)
             return;
 
         foreach (long sid in _unanswered)
-            peer.Election.Announce(sid);
+            election.Announce(sid);
         _unanswered.Clear();
     }
 
     /// <summary>Ignores votes for the election winner until its history changes.</summary>
-    public void Shun(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
+    public void ShunWinner() => _lacking[election.Current.Leader] = election.Current.Zxid;
 
     /// <summary>The current epoch with which a voter last stood for election; 0 if it was not heard or has given up its history.</summary>
     public long EpochOf(long sid) => _epochs.GetValueOrDefault(sid);
@@ -103,29 +106,29 @@ internal sealed class VoteFilter(ZabPeer peer, RestoreJoin join)
         _foreign.ContainsKey(candidate) || (_lacking.TryGetValue(candidate, out Zxid lacking) && lacking == last);
 
     private bool ListsThisVoter(in ElectionNotification notification) =>
-        notification.Configuration is { } text && LeaderElection.Read(text)?.Find(peer.Options.Sid) is { IsParticipant: true };
+        notification.Configuration is { } text && LeaderElection.Read(text)?.Find(context.Options.Sid) is { IsParticipant: true };
 
     // The answer lets the other side report the mismatch too. The interval stops two members from answering each other forever.
     private void Refuse(long sid, in ElectionNotification notification)
     {
         bool isLooking = notification.State == PeerState.Looking;
-        if (peer.Membership.LastSeen.Find(sid) is null && !peer.Membership.IsVoter(sid))
+        if (membership.LastSeen.Find(sid) is null && !membership.IsVoter(sid))
         {
             // A sender that lists this member does not reply to the answer.
-            if (peer.Options.StoresMembers && _unanswered.Count < MaxUnanswered && (isLooking || ListsThisVoter(notification)))
+            if (context.Options.StoresMembers && _unanswered.Count < MaxUnanswered && (isLooking || ListsThisVoter(notification)))
                 _unanswered.Add(sid);
             return;
         }
 
         // If the other ensemble has a leader and this member has none, this member is the one that is kept out.
-        if (!isLooking && !peer.Status.IsEstablished)
-            peer.Guard.Set(HistoryTraits.KeptOut, isSet: true);
-        peer.Election.SetReachable(sid, isReachable: false, peer.Now);
+        if (!isLooking && !context.Status.IsEstablished)
+            guard.Set(HistoryTraits.KeptOut, isSet: true);
+        election.SetReachable(sid, isReachable: false, context.Now);
         _foreign.TryAdd(sid, 0);
-        if (!isLooking || peer.Now < _foreign[sid])
+        if (!isLooking || context.Now < _foreign[sid])
             return;
 
-        _foreign[sid] = peer.Now + AnswerInterval;
-        peer.Election.Outbox.Add(new OutgoingNotification(sid, ElectionAnswer.To(peer.Election, sid)));
+        _foreign[sid] = context.Now + AnswerInterval;
+        election.Outbox.Add(new OutgoingNotification(sid, ElectionAnswer.To(election, sid)));
     }
 }

@@ -3,29 +3,19 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>Appends proposals to the leader's history, and sends proposals and commits to the learners.</summary>
-internal sealed class Broadcaster(ZabPeer peer, LearnerSet learners, LearnerMaster master, DiskPolicy disks)
+internal sealed class Broadcaster(PeerContext context, History history, LearnerSet learners, LearnerMaster master, DiskPolicy disks)
 {
     /// <summary>The link of the most recent forwarded request.</summary>
     public PeerLink? Requester { get; set; }
 
     public ProposalSizes Sizes { get; private set; } = ProposalSizes.None;
 
-    /// <summary>The zxid of the last proposal, or counter 0 of the epoch before the first one.</summary>
-    public Zxid LastProposed
-    {
-        get
-        {
-            Zxid start = Zxid.Create(master.Epoch, 0);
-            return peer.History.Last > start ? peer.History.Last : start;
-        }
-    }
-
     /// <summary>Broadcasts an entry that is already in the outbox's log.</summary>
     public void Propose(Zxid zxid, ReadOnlySpan<byte> entry)
     {
-        InvariantException.Require(zxid == LastProposed.Next, "Proposals must have consecutive zxids.");
-        peer.History.Append(zxid, entry);
-        peer.Statistics.Proposals++;
+        InvariantException.Require(zxid == master.LastProposed.Next, "Proposals must have consecutive zxids.");
+        history.Append(zxid, entry);
+        context.Statistics.Proposals++;
         Sizes = Sizes.With(entry.Length);
         disks.Proposed(zxid, entry.Length);
         ReadOnlySpan<byte> packet = default;
@@ -51,9 +41,9 @@ internal sealed class Broadcaster(ZabPeer peer, LearnerSet learners, LearnerMast
                 output.Advance(packet.Length);
             }
 
-            peer.Outbox.MarkDirty(learner.Link);
+            context.Outbox.MarkDirty(learner.Link);
             if (learner.Stage == LearnerStage.Active)
-                learner.Timer.Begin(zxid, peer.Now);
+                learner.Timer.Begin(zxid, context.Now);
         }
     }
 
@@ -61,9 +51,9 @@ internal sealed class Broadcaster(ZabPeer peer, LearnerSet learners, LearnerMast
     public void ProposeEmptyEntry()
     {
         using var entry = new FrameBuffer(64);
-        Zxid zxid = LastProposed.Next;
-        peer.Events.WriteEmptyEntry(zxid, entry);
-        peer.Outbox.Log.Add(zxid, entry.WrittenSpan);
+        Zxid zxid = master.LastProposed.Next;
+        context.Events.WriteEmptyEntry(zxid, entry);
+        context.Outbox.Log.Add(zxid, entry.WrittenSpan);
         Propose(zxid, entry.WrittenSpan);
     }
 
@@ -72,10 +62,10 @@ internal sealed class Broadcaster(ZabPeer peer, LearnerSet learners, LearnerMast
     /// <param name="activation">The next leader, if that entry changes the configuration.</param>
     public void Commit(Zxid zxid, ActivationHeader? activation)
     {
-        long first = peer.History.FindAfter(peer.History.Committed);
-        peer.History.Commit(zxid);
-        long end = peer.History.FindAfter(zxid);
-        peer.Statistics.Commits += end - first;
+        long first = history.FindAfter(history.Committed);
+        history.Commit(zxid);
+        long end = history.FindAfter(zxid);
+        context.Statistics.Commits += end - first;
         SendToRequesterFirst();
         foreach (LearnerProgress learner in learners)
         {
@@ -91,6 +81,6 @@ internal sealed class Broadcaster(ZabPeer peer, LearnerSet learners, LearnerMast
     private void SendToRequesterFirst()
     {
         if (Requester is { IsOver: false } link)
-            peer.Outbox.MarkDirty(link);
+            context.Outbox.MarkDirty(link);
     }
 }

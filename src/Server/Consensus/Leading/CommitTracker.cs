@@ -3,9 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>Counts acknowledgements and finds the highest zxid that a quorum has fsynced, also during a reconfiguration.</summary>
-internal sealed class CommitTracker(ZabPeer peer, LearnerSet learners)
+internal sealed class CommitTracker(long me, History history, Epochs epochs, Membership membership, LearnerSet learners)
 {
-    private readonly JointMatchIndex _acknowledged = new(peer.Membership);
+    private readonly JointMatchIndex _acknowledged = new(membership);
 
     /// <summary>The zxid of this leader's uncommitted reconfiguration, or zero.</summary>
     public Zxid ReconfigurationZxid { get; set; }
@@ -24,14 +24,12 @@ internal sealed class CommitTracker(ZabPeer peer, LearnerSet learners)
                 return byOld;
             return _acknowledged.Reached >= ReconfigurationZxid.Value
                 ? ReconfigurationZxid
-                : peer.History.Floor(new Zxid(ReconfigurationZxid.Value - 1));
+                : history.Floor(new Zxid(ReconfigurationZxid.Value - 1));
         }
     }
 
-    private long Me => peer.Options.Sid;
-
     /// <summary>Counts what the leader's own disk has fsynced.</summary>
-    public void AcknowledgeOwn(Zxid persisted) => _acknowledged.Set(Me, persisted.Value);
+    public void AcknowledgeOwn(Zxid persisted) => _acknowledged.Set(me, persisted.Value);
 
     /// <summary>Handles the acknowledgement of NEWLEADER, which covers everything that was sent before it.</summary>
     public void AcknowledgeHistory(LearnerProgress learner)
@@ -42,30 +40,29 @@ internal sealed class CommitTracker(ZabPeer peer, LearnerSet learners)
     }
 
     /// <summary>Handles an ACK. Those for UPTODATE and for entries before NEWLEADER are ignored.</summary>
-    public void Acknowledge(LearnerProgress learner, Zxid zxid)
+    public void Acknowledge(LearnerProgress learner, Zxid zxid, long now)
     {
-        History history = peer.History;
         if (learner.IsObserver || zxid.Counter == 0 || zxid <= learner.Acknowledged || zxid > history.Last)
             return;
 
         // The leader has proposed every zxid of its own epoch up to the last, but earlier epochs end in gaps, which must not be committed.
-        if (zxid.Epoch < peer.Epochs.Current && zxid > history.Committed && !history.Contains(zxid))
+        if (zxid.Epoch < epochs.Current && zxid > history.Committed && !history.Contains(zxid))
             return;
 
         learner.Acknowledged = zxid;
-        learner.Timer.Reach(zxid, history.Last, peer.Now);
+        learner.Timer.Reach(zxid, history.Last, now);
         _acknowledged.Set(learner.Link.Sid, zxid.Value);
     }
 
     /// <summary>Discards the acknowledgements of a server that has reconnected, because synchronization may truncate its log.</summary>
     public void Forget(long sid) => _acknowledged.Set(sid, long.MinValue);
 
-    public void Reconfigure() => _acknowledged.Reconfigure(peer.Membership);
+    public void Reconfigure() => _acknowledged.Reconfigure(membership);
 
     /// <summary>Whether this server remains a voter, at the same addresses, in a configuration.</summary>
     public bool CanLeadUnder(QuorumConfiguration next) =>
-        next.Find(Me) is { IsParticipant: true } mine
-        && peer.Membership.Committed.Find(Me) is { } present && mine.Addresses.SequenceEqual(present.Addresses);
+        next.Find(me) is { IsParticipant: true } mine
+        && membership.Committed.Find(me) is { } present && mine.Addresses.SequenceEqual(present.Addresses);
 
     /// <summary>
     /// Chooses the leader of the proposed configuration. If this server cannot lead it, the choice is among the new voters that have the
@@ -73,9 +70,9 @@ internal sealed class CommitTracker(ZabPeer peer, LearnerSet learners)
     /// </summary>
     public long DesignateLeader()
     {
-        QuorumConfiguration next = peer.Membership.Proposed!;
+        QuorumConfiguration next = membership.Proposed!;
         if (CanLeadUnder(next))
-            return Me;
+            return me;
 
         LearnerProgress? best = null;
         foreach (LearnerProgress learner in learners)
@@ -87,7 +84,7 @@ internal sealed class CommitTracker(ZabPeer peer, LearnerSet learners)
             }
         }
 
-        return best?.Link.Sid ?? Me;
+        return best?.Link.Sid ?? me;
     }
 
     private static bool IsBetter(LearnerProgress learner, LearnerProgress than) =>

@@ -8,7 +8,9 @@ namespace Coordination.Server.Consensus.Leading;
 /// their disk reserve for sessions. If a member that may have free space is only disconnected, writes can use a limited part of the reserve
 /// for as long as a restart takes.
 /// </remarks>
-internal sealed class DiskPolicy(ZabPeer peer, LeaderPhase phase, LearnerSet learners, LearnerMaster master)
+internal sealed class DiskPolicy(
+    PeerContext context, History history, Membership membership, FullDisks disks, LeaderPhase phase, LearnerSet learners,
+    LearnerMaster master)
 {
     private readonly EntryTimer _ownWrite = new();
 
@@ -16,24 +18,24 @@ internal sealed class DiskPolicy(ZabPeer peer, LeaderPhase phase, LearnerSet lea
     public bool RefusesWrites { get; private set; }
 
     /// <summary>The timed write to the leader's disk, and for how many milliseconds it has been pending.</summary>
-    public (Zxid Entry, long Age) PendingWrite => (_ownWrite.Entry, _ownWrite.Age(peer.Now));
+    public (Zxid Entry, long Age) PendingWrite => (_ownWrite.Entry, _ownWrite.Age(context.Now));
 
-    private FullDisks Disks => peer.FullDisks;
+    private bool IsDiskFull => disks.Contains(context.Options.Sid);
 
     /// <summary>Whether the stage began so recently that more followers may be about to reach it.</summary>
-    private bool IsSettling => peer.Now < phase.Since + peer.Options.Tick;
+    private bool IsSettling => context.Now < phase.Since + context.Options.Tick;
 
     public void Proposed(Zxid zxid, int bytes)
     {
-        _ownWrite.Begin(zxid, peer.Now);
-        if (Disks.ShortSince is null)
+        _ownWrite.Begin(zxid, context.Now);
+        if (disks.ShortSince is null)
             return;
 
-        Disks.Used += bytes;
-        RefusesWrites |= Disks.Used >= peer.Options.MaxBytesOfReserve;
+        disks.Used += bytes;
+        RefusesWrites |= disks.Used >= context.Options.MaxBytesOfReserve;
     }
 
-    public void Persisted() => _ownWrite.Reach(peer.History.Persisted, peer.History.Last, peer.Now);
+    public void Persisted() => _ownWrite.Reach(history.Persisted, history.Last, context.Now);
 
     /// <summary>Applies the policy after a disk or a connection may have changed.</summary>
     /// <param name="hasSuccessor">
@@ -43,12 +45,12 @@ internal sealed class DiskPolicy(ZabPeer peer, LeaderPhase phase, LearnerSet lea
     public bool Apply(bool hasSuccessor)
     {
         bool canSpare = CanSpareFullDisks();
-        bool transfers = peer.IsDiskFull && canSpare && hasSuccessor;
+        bool transfers = IsDiskFull && canSpare && hasSuccessor;
         if (!canSpare)
-            Disks.ShortSince ??= peer.Now;
+            disks.ShortSince ??= context.Now;
         else if (HasQuorumWithSpace(LearnerStage.Active))
-            Disks.ShortSince = null;
-        RefusesWrites = canSpare ? peer.IsDiskFull && !transfers && !IsSettling : !MayUseReserve();
+            disks.ShortSince = null;
+        RefusesWrites = canSpare ? IsDiskFull && !transfers && !IsSettling : !MayUseReserve();
         foreach (LearnerProgress learner in learners)
             master.SendDiskPolicy(learner, RefusesWrites, pausesFullDisks: canSpare && !transfers);
         return transfers;
@@ -62,7 +64,7 @@ internal sealed class DiskPolicy(ZabPeer peer, LeaderPhase phase, LearnerSet lea
     {
         if (!phase.IsEstablished)
             return IsSettling && HasQuorumWithSpace(LearnerStage.AwaitingEpoch);
-        if (!phase.MayPropose || peer.IsDiskFull || !CanSpareFullDisks())
+        if (!phase.MayPropose || IsDiskFull || !CanSpareFullDisks())
             return false;
 
         master.Write(learner, OwnPackets.Rest, QuorumPacketWriter.NoZxid);
@@ -71,13 +73,13 @@ internal sealed class DiskPolicy(ZabPeer peer, LeaderPhase phase, LearnerSet lea
     }
 
     private bool CanSpareFullDisks() =>
-        (!peer.IsDiskFull && !learners.Exists(static learner => learner.HasFullDisk)) || HasQuorumWithSpace(LearnerStage.Active);
+        (!IsDiskFull && !learners.Exists(static learner => learner.HasFullDisk)) || HasQuorumWithSpace(LearnerStage.Active);
 
     private bool HasQuorumWithSpace(LearnerStage from) =>
-        learners.FormQuorum(learner => !learner.HasFullDisk && learner.Stage >= from, withLeader: !peer.IsDiskFull);
+        learners.FormQuorum(learner => !learner.HasFullDisk && learner.Stage >= from, withLeader: !IsDiskFull);
 
     /// <summary>Whether the shortage is recent, has used little of the reserve, and would end if the disconnected voters returned.</summary>
     private bool MayUseReserve() =>
-        peer.Now < Disks.ShortSince + peer.Options.InitMilliseconds && Disks.Used < peer.Options.MaxBytesOfReserve
-        && peer.Membership.IsQuorum(voter => !Disks.Contains(voter));
+        context.Now < disks.ShortSince + context.Options.InitMilliseconds && disks.Used < context.Options.MaxBytesOfReserve
+        && membership.IsQuorum(voter => !disks.Contains(voter));
 }

@@ -4,12 +4,14 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>The leader's side of the discovery phase: chooses the epoch, saves it, and asks each learner to accept it.</summary>
-internal sealed class EpochDiscovery(ZabPeer peer, LeaderPhase phase, LearnerSet learners, LearnerMaster master)
+internal sealed class EpochDiscovery(
+    PeerContext context, PeerLog log, Membership membership, HistoryGuard guard, VoteFilter votes, LeaderPhase phase, LearnerSet learners,
+    LearnerMaster master)
 {
-    private readonly EpochAgreement _agreement = new(peer.Membership, peer.Options.Sid, peer.Epochs, peer.History.Last);
+    private readonly EpochAgreement _agreement = new(membership, context.Options.Sid, log.Epochs, log.History.Last);
 
     /// <summary>Whether a quorum has accepted the epoch, so that it can be saved as current.</summary>
-    public bool HasPromises => phase.Stage == LeadingStage.GatheringPromises && !peer.Epochs.IsSaving && _agreement.IsPromised;
+    public bool HasPromises => phase.Stage == LeadingStage.GatheringPromises && !log.Epochs.IsSaving && _agreement.IsPromised;
 
     private int Epoch => master.Epoch;
 
@@ -52,8 +54,6 @@ internal sealed class EpochDiscovery(ZabPeer peer, LeaderPhase phase, LearnerSet
             return false;
         }
 
-        // A learner reports a full disk before its ACKEPOCH, so the absence of a report means that it has free space.
-        peer.FullDisks.Hear(learner.Link.Sid, learner.HasFullDisk);
         learner.Stage = LearnerStage.AwaitingPlan;
         return true;
     }
@@ -61,7 +61,7 @@ internal sealed class EpochDiscovery(ZabPeer peer, LeaderPhase phase, LearnerSet
     public void SaveCurrent()
     {
         phase.Enter(LeadingStage.SavingCurrent);
-        peer.Epochs.Save(peer.Epochs.Accepted, Epoch);
+        log.Epochs.Save(log.Epochs.Accepted, Epoch);
     }
 
     /// <summary>
@@ -76,46 +76,46 @@ internal sealed class EpochDiscovery(ZabPeer peer, LeaderPhase phase, LearnerSet
             return;
         }
 
-        if (peer.Membership.Proposed is not { } proposed || proposed.Version <= learner.Last.Value || proposed.Version > peer.History.Last.Value)
+        if (membership.Proposed is not { } proposed || proposed.Version <= learner.Last.Value || proposed.Version > log.History.Last.Value)
             return;
 
         var writer = new JuteWriter(learner.Link.Output);
-        OwnPackets.WriteMembers(ref writer, OwnPackets.CommittedMembers, peer.Membership.Committed);
+        OwnPackets.WriteMembers(ref writer, OwnPackets.CommittedMembers, membership.Committed);
         OwnPackets.WriteMembers(ref writer, OwnPackets.ProposedMembers, proposed);
         writer.Flush();
-        peer.Outbox.MarkDirty(learner.Link);
+        context.Outbox.MarkDirty(learner.Link);
     }
 
     /// <summary>Drops a learner whose data conflicts with the leader's, and warns the operator.</summary>
     public void Reject(LearnerProgress learner, string reason)
     {
-        peer.Guard.Report(PeerTraceKind.LearnerRefused, learner.Link.Sid, reason);
+        context.Report(PeerTraceKind.LearnerRefused, learner.Link.Sid, reason);
         learners.Drop(learner, LinkCloseReason.Refused, reason);
     }
 
     private void SaveAccepted()
     {
-        InvariantException.Require(_agreement.Epoch > peer.Epochs.Accepted, "A new epoch must exceed the leader's accepted epoch.");
+        InvariantException.Require(_agreement.Epoch > log.Epochs.Accepted, "A new epoch must exceed the leader's accepted epoch.");
         master.Epoch = _agreement.Epoch;
         phase.Enter(LeadingStage.SavingAccepted);
-        peer.Note(PeerTraceKind.EpochProposed, peer.Options.Sid, $"epoch {Epoch}");
-        peer.PromisedTo = peer.Options.Sid;
-        peer.Epochs.Save(Epoch, peer.Epochs.Current);
+        context.Note(PeerTraceKind.EpochProposed, context.Options.Sid, $"epoch {Epoch}");
+        log.Epochs.PromisedTo = context.Options.Sid;
+        log.Epochs.Save(Epoch, log.Epochs.Current);
     }
 
     private void ProposeEpoch(LearnerProgress learner)
     {
-        InvariantException.Require(peer.Epochs.Accepted >= Epoch, "An epoch was proposed before the leader had saved it.");
+        InvariantException.Require(log.Epochs.Accepted >= Epoch, "An epoch was proposed before the leader had saved it.");
         if (learner.IsExtended)
         {
-            LeaderHistory history = new(phase.IsEstablished ? Epoch : 0, peer.History.Last, peer.Guard.Identity, peer.Guard.Gaps);
-            IntegrityPackets.Send(peer.Outbox, learner.Link, IntegrityPackets.History, QuorumPacketWriter.NoZxid, history.ToBytes());
+            LeaderHistory history = new(phase.IsEstablished ? Epoch : 0, log.History.Last, guard.Identity, guard.Gaps);
+            IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.History, QuorumPacketWriter.NoZxid, history.ToBytes());
         }
 
         if (learner.AcceptedEpoch > Epoch)
             HandleHigherEpoch(learner);
         else
-            master.ProposeEpoch(learner, learner.IsOwn ? peer.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
+            master.ProposeEpoch(learner, learner.IsOwn ? context.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
     }
 
     /// <summary>
@@ -128,15 +128,15 @@ internal sealed class EpochDiscovery(ZabPeer peer, LeaderPhase phase, LearnerSet
         long sid = learner.Link.Sid;
 
         // A higher current epoch was accepted by a quorum. Either it belongs to another ensemble, or this leader is about to lose its own.
-        if (phase.IsEstablished && peer.Votes.EpochOf(sid) is var current && current > Epoch)
+        if (phase.IsEstablished && votes.EpochOf(sid) is var current && current > Epoch)
         {
             Reject(learner, $"it has data of epoch {current}, but this leader has a quorum in epoch {Epoch}");
             return;
         }
 
-        bool mustYield = !peer.Epochs.IsSaving && peer.MustYieldTo(sid, accepted);
+        bool mustYield = !log.Epochs.IsSaving && membership.CommittedQuorum.IsVoter(sid) && log.Epochs.MustYieldTo(sid, accepted);
         learners.Drop(learner, LinkCloseReason.Refused, $"it has accepted epoch {accepted}, but this leader is in epoch {Epoch}");
         if (mustYield)
-            peer.Epochs.Save(accepted, peer.Epochs.Current);
+            log.Epochs.Save(accepted, log.Epochs.Current);
     }
 }

@@ -1,3 +1,6 @@
+using Coordination.Server.Consensus.Election;
+using Coordination.Server.Consensus.Liveness;
+
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>The stages of a leadership, in order. The first four are ZAB's discovery phase.</summary>
@@ -23,12 +26,12 @@ internal enum LeadingStage
 }
 
 /// <summary>The stage of a leadership, and the conditions that stop proposals.</summary>
-internal sealed class LeaderPhase(ZabPeer peer)
+internal sealed class LeaderPhase(PeerContext context, Membership membership, LeaderElection election, RoleAttempts attempts)
 {
     public LeadingStage Stage { get; private set; }
 
     /// <summary>When the stage began, in monotonic milliseconds.</summary>
-    public long Since { get; private set; } = peer.Now;
+    public long Since { get; private set; } = context.Now;
 
     public bool IsEstablished => Stage == LeadingStage.Established;
 
@@ -51,19 +54,19 @@ internal sealed class LeaderPhase(ZabPeer peer)
     /// </summary>
     private long Timeout => Stage switch
     {
-        LeadingStage.GatheringEpochs => peer.Attempts.StepLimit,
-        LeadingStage.SavingAccepted or LeadingStage.SavingCurrent when OthersMayFormQuorum() => peer.Attempts.StepLimit,
-        _ => peer.Options.InitMilliseconds,
+        LeadingStage.GatheringEpochs => attempts.StepLimit,
+        LeadingStage.SavingAccepted or LeadingStage.SavingCurrent when OthersMayFormQuorum() => attempts.StepLimit,
+        _ => context.Options.InitMilliseconds,
     };
 
     public void Enter(LeadingStage stage)
     {
         InvariantException.Require(stage > Stage, "A leader returned to an earlier stage.");
-        (Stage, Since) = (stage, peer.Now);
+        (Stage, Since) = (stage, context.Now);
     }
 
     /// <summary>Whether the reachable voters could elect a leader without this server.</summary>
-    public bool OthersMayFormQuorum() => peer.Membership.IsQuorum(voter => voter != peer.Options.Sid && peer.Election.MayBeReached(voter));
+    public bool OthersMayFormQuorum() => membership.IsQuorum(voter => voter != context.Options.Sid && election.MayBeReached(voter));
 
     public string ExplainTimeout(LearnerSet learners) => Stage switch
     {

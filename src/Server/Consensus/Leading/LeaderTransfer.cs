@@ -8,7 +8,9 @@ namespace Coordination.Server.Consensus.Leading;
 /// that acknowledges it can be the successor. Proposals then pause until the successor has all of them, for at most a tick or twice the
 /// time that the probe took.
 /// </remarks>
-internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet learners, Broadcaster broadcaster)
+internal sealed class LeaderTransfer(
+    PeerContext context, History history, Membership membership, LeaderPhase phase, LearnerSet learners, LearnerMaster master,
+    Broadcaster broadcaster)
 {
     private Request? _request;
 
@@ -23,7 +25,7 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
     /// <summary>Whether a follower is an Apache server, which knows no transfer packet.</summary>
     public bool NeedsElection => learners.Exists(static learner => !learner.IsOwn && !learner.IsObserver);
 
-    private long Me => peer.Options.Sid;
+    private long Me => context.Options.Sid;
 
     /// <summary>Whether a follower can take over without an election.</summary>
     public bool HasSuccessor(bool withFreeSpace) =>
@@ -39,13 +41,13 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
             return false;
 
         bool needsFreeSpace = successor is null && FindSuccessor(new Request(null, NeedsFreeSpace: true), Zxid.Zero) is not null;
-        Request request = new(successor, needsFreeSpace, broadcaster.LastProposed.Next, peer.Now);
+        Request request = new(successor, needsFreeSpace, master.LastProposed.Next, context.Now);
         if (FindSuccessor(request, Zxid.Zero) is null)
             return false;
 
-        (_request, Deadline) = (request, peer.Now + peer.Options.SilenceMilliseconds);
+        (_request, Deadline) = (request, context.Now + context.Options.SilenceMilliseconds);
         if (skipsProbe)
-            PauseProposals(peer.Options.CatchUpMilliseconds);
+            PauseProposals(context.Options.CatchUpMilliseconds);
         else
             broadcaster.ProposeEmptyEntry();
         return true;
@@ -61,15 +63,15 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
         // Later proposals wait in the same queues as the probe did, and may take as long.
         if (!phase.IsPaused && FindSuccessor(request, request.Probe) is not null)
         {
-            long estimate = Math.Min(2 * (peer.Now - request.StartedAt), peer.Options.SilenceMilliseconds);
-            PauseProposals(Math.Max(peer.Options.CatchUpMilliseconds, estimate));
+            long estimate = Math.Min(2 * (context.Now - request.StartedAt), context.Options.SilenceMilliseconds);
+            PauseProposals(Math.Max(context.Options.CatchUpMilliseconds, estimate));
         }
-        return phase.IsPaused && peer.History.Committed == peer.History.Last ? FindSuccessor(request, peer.History.Last) : null;
+        return phase.IsPaused && history.Committed == history.Last ? FindSuccessor(request, history.Last) : null;
     }
 
     public void AbandonIfOverdue()
     {
-        if (peer.Now >= Deadline)
+        if (context.Now >= Deadline)
             Abandon(phase.IsPaused ? "the successor did not catch up in time" : "the successor has acknowledged nothing new");
     }
 
@@ -80,11 +82,11 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
             Abandon("the successor disconnected");
     }
 
-    private void PauseProposals(long milliseconds) => (phase.IsPaused, Deadline) = (true, peer.Now + milliseconds);
+    private void PauseProposals(long milliseconds) => (phase.IsPaused, Deadline) = (true, context.Now + milliseconds);
 
     private void Abandon(string reason)
     {
-        peer.Note(PeerTraceKind.HandOverFailed, _request?.Successor ?? -1, reason);
+        context.Note(PeerTraceKind.HandOverFailed, _request?.Successor ?? -1, reason);
         (_request, Failure, Deadline, phase.IsPaused) = (null, reason, long.MaxValue, false);
     }
 
@@ -97,7 +99,7 @@ internal sealed class LeaderTransfer(ZabPeer peer, LeaderPhase phase, LearnerSet
         LearnerProgress? best = null;
         foreach (LearnerProgress learner in learners)
         {
-            if (learner is { Stage: LearnerStage.Active, IsObserver: false } && peer.Membership.LastSeen.WeightOf(learner.Link.Sid) > 0
+            if (learner is { Stage: LearnerStage.Active, IsObserver: false } && membership.LastSeen.WeightOf(learner.Link.Sid) > 0
                 && request.Allows(learner) && learner.Acknowledged >= acknowledged && (best is null || learner.HeardAt > best.HeardAt))
             {
                 best = learner;

@@ -6,14 +6,15 @@ namespace Coordination.Server.Consensus.Leading;
 /// Writes the packets of discovery, synchronization and commit to learners. A leader and an observer master share this code, and each
 /// decides when to call it.
 /// </summary>
-internal sealed class LearnerMaster(ZabPeer peer)
+internal sealed class LearnerMaster(PeerContext context, History history, Membership membership)
 {
     /// <summary>The epoch that learners join.</summary>
     public int Epoch { get; set; }
 
-    public ObserverBacklog Backlog { get; } = new(peer);
+    public ObserverBacklog Backlog { get; } = new(context, membership);
 
-    private History History => peer.History;
+    /// <summary>The zxid of a leader's last proposal, or counter 0 of its epoch before the first one.</summary>
+    public Zxid LastProposed => history.Last > Zxid.Create(Epoch, 0) ? history.Last : Zxid.Create(Epoch, 0);
 
     /// <summary>Writes a packet without data.</summary>
     public void Write(LearnerProgress learner, QuorumPacketType type, Zxid zxid)
@@ -39,19 +40,19 @@ internal sealed class LearnerMaster(ZabPeer peer)
     /// <returns>False if an empty entry must be proposed first.</returns>
     public bool TryPlan(LearnerProgress learner, Zxid target, LocatedHistory? files = null)
     {
-        if (peer.Options.ForceSnapshot)
+        if (context.Options.ForceSnapshot)
         {
             SendSnapshot(learner);
             return true;
         }
 
-        var bounds = new HistoryBounds(History.Base, target, History.Last);
-        Zxid floor = learner.Last < History.Base ? default : History.Floor(learner.Last);
+        var bounds = new HistoryBounds(history.Base, target, history.Last);
+        Zxid floor = learner.Last < history.Base ? default : history.Floor(learner.Last);
         SyncPlan plan = SyncPlan.Make(learner.Last, learner.IsOwn, bounds, floor, files);
         if (plan.NeedsEmptyEntry)
             return false;
 
-        peer.Note(PeerTraceKind.LearnerSynced, learner.Link.Sid, $"{plan.Method} from {learner.Last}");
+        context.Note(PeerTraceKind.LearnerSynced, learner.Link.Sid, $"{plan.Method} from {learner.Last}");
         switch (plan.Method)
         {
             case SyncMethod.Diff:
@@ -64,7 +65,7 @@ internal sealed class LearnerMaster(ZabPeer peer)
                 SendSnapshot(learner);
                 break;
             case SyncMethod.AskFiles:
-                Transfer(learner, TransferKind.LocateHistory, learner.Last, History.Base);
+                Transfer(learner, TransferKind.LocateHistory, learner.Last, history.Base);
                 break;
             default:
                 // The caller plans again after the next commit.
@@ -84,14 +85,14 @@ internal sealed class LearnerMaster(ZabPeer peer)
 
         // A learner that missed the last reconfiguration would count the old members for the pending one, which could split the ensemble.
         var writer = new JuteWriter(learner.Link.Output);
-        if (learner.IsOwn && peer.Membership.Proposed is not null && peer.Membership.Committed.Version > 0)
-            OwnPackets.WriteMembers(ref writer, OwnPackets.CommittedMembers, peer.Membership.Committed);
+        if (learner.IsOwn && membership.Proposed is not null && membership.Committed.Version > 0)
+            OwnPackets.WriteMembers(ref writer, OwnPackets.CommittedMembers, membership.Committed);
         Send(learner, ref writer);
-        if (learner.SentTo < History.Base)
+        if (learner.SentTo < history.Base)
         {
             // The first transfer covers the range that was located. If writes have moved the base since, a transfer up to the new base
             // would end behind it again. One up to the newest entry in the files leaves all of the memory for the writes in between.
-            Zxid upTo = learner.Stage == LearnerStage.Transferring ? History.Delivered : History.Base;
+            Zxid upTo = learner.Stage == LearnerStage.Transferring ? history.Delivered : history.Base;
             Transfer(learner, TransferKind.SendHistory, learner.SentTo, upTo);
             return;
         }
@@ -103,11 +104,11 @@ internal sealed class LearnerMaster(ZabPeer peer)
 
         // Outstanding proposals follow NEWLEADER, because Apache mishandles the commit of one that precedes it (ZOOKEEPER-4394).
         writer = new JuteWriter(learner.Link.Output);
-        QuorumPacketWriter.WriteNewLeader(ref writer, Epoch, peer.Membership.LastSeen.ToString());
+        QuorumPacketWriter.WriteNewLeader(ref writer, Epoch, membership.LastSeen.ToString());
         if (!learner.IsObserver)
         {
-            for (long number = History.FindAfter(target); number < History.End; number++)
-                QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Proposal, History.ZxidAt(number), History.At(number));
+            for (long number = history.FindAfter(target); number < history.End; number++)
+                QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Proposal, history.ZxidAt(number), history.At(number));
         }
 
         Send(learner, ref writer);
@@ -118,7 +119,7 @@ internal sealed class LearnerMaster(ZabPeer peer)
     public void Activate(LearnerProgress learner)
     {
         learner.Stage = LearnerStage.Active;
-        learner.ActiveSince = peer.Now;
+        learner.ActiveSince = context.Now;
         var writer = new JuteWriter(learner.Link.Output);
         QuorumPacketWriter.WriteUpToDate(ref writer);
         Send(learner, ref writer);
@@ -134,7 +135,7 @@ internal sealed class LearnerMaster(ZabPeer peer)
         var writer = new JuteWriter(learner.Link.Output);
         for (long number = first; number < end; number++)
         {
-            Zxid zxid = History.ZxidAt(number);
+            Zxid zxid = history.ZxidAt(number);
             if (zxid <= learner.SentTo)
                 continue;
 
@@ -142,9 +143,9 @@ internal sealed class LearnerMaster(ZabPeer peer)
             if (learner.IsObserver)
             {
                 if (header is { } activates)
-                    QuorumPacketWriter.WriteInformAndActivate(ref writer, zxid, activates, History.At(number));
+                    QuorumPacketWriter.WriteInformAndActivate(ref writer, zxid, activates, history.At(number));
                 else
-                    QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Inform, zxid, History.At(number));
+                    QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Inform, zxid, history.At(number));
             }
             else if (header is { } activates)
             {
@@ -173,19 +174,19 @@ internal sealed class LearnerMaster(ZabPeer peer)
 
             // The session stays alive while its revalidation is queued. A revalidation has the same format as a touch.
             if (learner.TryHold(revalidation))
-                peer.Events.Touched(learner.Link, packet.Data);
+                context.Events.Touched(learner.Link, packet.Data);
             else
-                peer.Events.RevalidationAsked(learner.Link, revalidation);
+                context.Events.RevalidationAsked(learner.Link, revalidation);
         }
         else
         {
             // Validate now. If a queued request failed later, the error would be attributed to the link whose packet released it.
             _ = packet.ReadData<ForwardedRequestHeader>();
             if (!learner.TryHold(packet.Data, packet.AuthInfo))
-                peer.Events.Requested(learner.Link, packet);
+                context.Events.Requested(learner.Link, packet);
         }
 
-        return learner.HeldBytes <= peer.Options.MaxHeldBytes;
+        return learner.HeldBytes <= context.Options.MaxHeldBytes;
     }
 
     /// <summary>Answers a learner's oldest <c>sync</c>, and releases the requests queued after it.</summary>
@@ -217,16 +218,16 @@ internal sealed class LearnerMaster(ZabPeer peer)
     /// <summary>Returns why a learner is too slow, or null.</summary>
     public string? FindReasonToDrop(LearnerProgress learner)
     {
-        if (learner.Link.Output.Length > peer.Options.MaxBacklogBytes)
+        if (learner.Link.Output.Length > context.Options.MaxBacklogBytes)
             return $"its send backlog of {learner.Link.Output.Length} bytes exceeds the limit";
 
         // A learner sends nothing during a transfer, or while it waits for UPTODATE.
-        long limit = learner.Stage == LearnerStage.Active ? peer.Options.SilenceMilliseconds : peer.Options.InitMilliseconds;
-        long silence = peer.Now - Math.Max(learner.HeardAt, learner.ActiveSince);
+        long limit = learner.Stage == LearnerStage.Active ? context.Options.SilenceMilliseconds : context.Options.InitMilliseconds;
+        long silence = context.Now - Math.Max(learner.HeardAt, learner.ActiveSince);
         if (learner.Stage != LearnerStage.Transferring && silence > limit)
             return $"no heartbeat for {silence} ms";
-        if (learner.Timer.Age(peer.Now) > peer.Options.SilenceMilliseconds)
-            return $"it has not acknowledged {learner.Timer.Entry} for {learner.Timer.Age(peer.Now)} ms";
+        if (learner.Timer.Age(context.Now) > context.Options.SilenceMilliseconds)
+            return $"it has not acknowledged {learner.Timer.Entry} for {learner.Timer.Age(context.Now)} ms";
         return null;
     }
 
@@ -245,22 +246,22 @@ internal sealed class LearnerMaster(ZabPeer peer)
     }
 
     private void CountSync(LearnerProgress learner, bool isSnapshot) =>
-        peer.Statistics.AddSync(learner.Link.Sid, isMember: peer.Membership.LastSeen.Find(learner.Link.Sid) is not null, isSnapshot);
+        context.Statistics.AddSync(learner.Link.Sid, isMember: membership.LastSeen.Find(learner.Link.Sid) is not null, isSnapshot);
 
     private void Transfer(LearnerProgress learner, TransferKind kind, Zxid after, Zxid upTo)
     {
         learner.Stage = LearnerStage.Transferring;
-        peer.Outbox.Transfers.Add(new TransferOrder(kind, learner.Link, after, upTo));
+        context.Outbox.Transfers.Add(new TransferOrder(kind, learner.Link, after, upTo));
     }
 
     private void WriteHistory(LearnerProgress learner, Zxid target)
     {
         var writer = new JuteWriter(learner.Link.Output);
-        long end = History.FindAfter(target);
-        for (long number = History.FindAfter(learner.SentTo); number < end; number++)
+        long end = history.FindAfter(target);
+        for (long number = history.FindAfter(learner.SentTo); number < end; number++)
         {
-            Zxid zxid = History.ZxidAt(number);
-            QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Proposal, zxid, History.At(number));
+            Zxid zxid = history.ZxidAt(number);
+            QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Proposal, zxid, history.At(number));
             QuorumPacketWriter.Write(ref writer, QuorumPacketType.Commit, zxid);
         }
 
@@ -270,6 +271,6 @@ internal sealed class LearnerMaster(ZabPeer peer)
     private void Send(LearnerProgress learner, ref JuteWriter writer)
     {
         writer.Flush();
-        peer.Outbox.MarkDirty(learner.Link);
+        context.Outbox.MarkDirty(learner.Link);
     }
 }

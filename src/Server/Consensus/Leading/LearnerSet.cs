@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>The learners of a leader or an observer master, in order of arrival and at most one per server id.</summary>
-internal sealed class LearnerSet(ZabPeer peer)
+internal sealed class LearnerSet(PeerContext context, Membership membership)
 {
     private readonly List<LearnerProgress> _learners = [];
 
@@ -40,7 +40,7 @@ internal sealed class LearnerSet(ZabPeer peer)
     public void Add(LearnerProgress learner)
     {
         InvariantException.Require(Find(learner.Link.Sid) is null, "Two learners have the same server id.");
-        learner.HeardAt = peer.Now;
+        learner.HeardAt = context.Now;
         _learners.Add(learner);
     }
 
@@ -52,14 +52,14 @@ internal sealed class LearnerSet(ZabPeer peer)
             return false;
 
         Removed?.Invoke();
-        peer.Events.LearnerLost(link);
+        context.Events.LearnerLost(link);
         return true;
     }
 
     /// <summary>Disconnects a learner.</summary>
     public void Drop(LearnerProgress learner, LinkCloseReason reason, string detail)
     {
-        peer.Close(learner.Link, reason, detail);
+        context.Close(learner.Link, reason, detail);
         Remove(learner.Link);
     }
 
@@ -74,13 +74,13 @@ internal sealed class LearnerSet(ZabPeer peer)
     public void Close()
     {
         foreach (LearnerProgress learner in _learners)
-            peer.Close(learner.Link, LinkCloseReason.RoleChanged);
+            context.Close(learner.Link, LinkCloseReason.RoleChanged);
         _learners.Clear();
     }
 
     /// <summary>Whether the followers that meet a condition form a quorum of every configuration in force.</summary>
     public bool FormQuorum(Predicate<LearnerProgress> condition, bool withLeader = true) =>
-        FormQuorum(peer.Membership.NewTally(), condition, withLeader);
+        FormQuorum(membership.NewTally(), condition, withLeader);
 
     /// <summary>
     /// Whether the leader and its active followers form a quorum of a proposed configuration. A member that has just become an observer
@@ -88,7 +88,7 @@ internal sealed class LearnerSet(ZabPeer peer)
     /// </summary>
     public bool FormQuorumOf(QuorumConfiguration configuration) => FormQuorum(
         new QuorumTally(Quorum.Of(configuration)),
-        learner => learner.Stage == LearnerStage.Active && peer.Membership.Committed.Find(learner.Link.Sid) is not { IsParticipant: false },
+        learner => learner.Stage == LearnerStage.Active && membership.Committed.Find(learner.Link.Sid) is not { IsParticipant: false },
         withLeader: true);
 
     /// <summary>Tells the active Coordination learners to follow a successor without an election.</summary>
@@ -107,7 +107,7 @@ internal sealed class LearnerSet(ZabPeer peer)
     private bool FormQuorum(QuorumTally tally, Predicate<LearnerProgress> condition, bool withLeader)
     {
         if (withLeader)
-            tally.Add(peer.Options.Sid);
+            tally.Add(context.Options.Sid);
         foreach (LearnerProgress learner in _learners)
         {
             if (!learner.IsObserver && condition(learner))

@@ -5,7 +5,8 @@ namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>The leader's side of the synchronization phase: decides when each learner gets the history, and when it gets UPTODATE.</summary>
 internal sealed class LearnerSynchronizer(
-    ZabPeer peer, LeaderPhase phase, LearnerSet learners, LearnerMaster master, Broadcaster broadcaster, DiskPolicy disks, DigestAudit audit)
+    PeerContext context, History history, LeaderPhase phase, LearnerSet learners, LearnerMaster master, Broadcaster broadcaster,
+    DiskPolicy disks, DigestAudit audit)
 {
     private QuorumTally _newLeaderAcks;
 
@@ -16,12 +17,12 @@ internal sealed class LearnerSynchronizer(
     /// The last entry to send before NEWLEADER. A prospective leader sends its whole history, which establishing it commits. An established
     /// leader sends only committed entries.
     /// </summary>
-    private Zxid Target => phase.IsEstablished ? peer.History.Committed : peer.History.Last;
+    private Zxid Target => phase.IsEstablished ? history.Committed : history.Last;
 
-    public void Begin()
+    public void Begin(QuorumTally emptyTally)
     {
-        _newLeaderAcks = peer.Membership.NewTally();
-        _newLeaderAcks.Add(peer.Options.Sid);
+        _newLeaderAcks = emptyTally;
+        _newLeaderAcks.Add(context.Options.Sid);
         foreach (LearnerProgress learner in learners.ToArray())
         {
             if (learner.Stage == LearnerStage.AwaitingPlan)
@@ -53,7 +54,7 @@ internal sealed class LearnerSynchronizer(
     /// <summary>Continues from memory after a snapshot or log files were sent.</summary>
     public void Continue(LearnerProgress learner, Zxid sentTo)
     {
-        learner.HeardAt = peer.Now;
+        learner.HeardAt = context.Now;
         learner.SentTo = sentTo;
         master.Continue(learner, Target);
     }
@@ -79,13 +80,14 @@ internal sealed class LearnerSynchronizer(
     private void PlanAfterEmptyEntry(LearnerProgress learner)
     {
         // No correct learner has more of this epoch than its leader, and one entry could not overtake such a history.
-        if (learner.Last > broadcaster.LastProposed)
+        if (learner.Last > master.LastProposed)
         {
-            peer.Violation(learner.Link, $"its history ends at {learner.Last}, after this leader's last proposal {broadcaster.LastProposed}");
+            learners.Drop(learner, LinkCloseReason.Violation,
+                $"its history ends at {learner.Last}, after this leader's last proposal {master.LastProposed}");
             return;
         }
 
-        if (peer.History.Last <= learner.Last)
+        if (history.Last <= learner.Last)
             broadcaster.ProposeEmptyEntry();
         if (!phase.IsEstablished)
             Plan(learner);
@@ -97,13 +99,13 @@ internal sealed class LearnerSynchronizer(
         InvariantException.Require(phase.IsEstablished, "Only an established leader can send UPTODATE.");
         foreach (LearnerProgress learner in learners)
         {
-            if (learner.Stage != LearnerStage.Synchronised || learner.SentTo > peer.History.Committed)
+            if (learner.Stage != LearnerStage.Synchronised || learner.SentTo > history.Committed)
                 continue;
 
             master.Activate(learner);
             audit.Joined(learner);
-            if (!learner.IsObserver && peer.History.Last > learner.SentTo)
-                learner.Timer.Begin(peer.History.Last, peer.Now);
+            if (!learner.IsObserver && history.Last > learner.SentTo)
+                learner.Timer.Begin(history.Last, context.Now);
         }
     }
 }

@@ -1,13 +1,13 @@
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>Limits the total of unsent bytes for learners without a vote.</summary>
-internal sealed class ObserverBacklog(ZabPeer peer)
+internal sealed class ObserverBacklog(PeerContext context, Membership membership)
 {
     private long? _excessSince;
 
     /// <summary>Whether a non-voting learner's synchronization must wait, because the backlog of all such learners is too large.</summary>
     public bool MustDeferSynchronization(LearnerProgress learner, LearnerSet learners) =>
-        !HasVote(learner) && NonVotingBacklog(learners) > peer.Options.MaxObserversBytes / 2;
+        !HasVote(learner) && NonVotingBacklog(learners) > context.Options.MaxObserversBytes / 2;
 
     /// <summary>
     /// Returns the non-voting learner with the largest backlog, if their total exceeds the limit. Any host can connect as such a learner,
@@ -16,14 +16,14 @@ internal sealed class ObserverBacklog(ZabPeer peer)
     public LearnerProgress? FindExcessive(LearnerSet learners)
     {
         long waiting = NonVotingBacklog(learners);
-        if (waiting <= peer.Options.MaxObserversBytes)
+        if (waiting <= context.Options.MaxObserversBytes)
         {
             _excessSince = null;
             return null;
         }
 
-        _excessSince ??= peer.Now;
-        if (waiting <= peer.Options.MaxObserversBytes * 4 && peer.Now - _excessSince < peer.Options.Tick)
+        _excessSince ??= context.Now;
+        if (waiting <= context.Options.MaxObserversBytes * 4 && context.Now - _excessSince < context.Options.Tick)
             return null;
 
         LearnerProgress? slowest = null;
@@ -44,5 +44,5 @@ internal sealed class ObserverBacklog(ZabPeer peer)
         return all;
     }
 
-    private bool HasVote(LearnerProgress learner) => !learner.IsObserver && peer.Membership.IsVoter(learner.Link.Sid);
+    private bool HasVote(LearnerProgress learner) => !learner.IsObserver && membership.IsVoter(learner.Link.Sid);
 }

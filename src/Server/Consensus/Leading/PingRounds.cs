@@ -3,9 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>Sends a leader's pings in numbered rounds, and answers <c>sync</c> requests when a quorum has replied to a later round.</summary>
-internal sealed class PingRounds(ZabPeer peer, LearnerSet learners, LearnerMaster master)
+internal sealed class PingRounds(PeerContext context, History history, Membership membership, LearnerSet learners, LearnerMaster master)
 {
-    private readonly JointMatchIndex _answered = new(peer.Membership);
+    private readonly JointMatchIndex _answered = new(membership);
     private readonly QuorumSyncs _syncs = new();
     private long _sentAt;
 
@@ -17,35 +17,35 @@ internal sealed class PingRounds(ZabPeer peer, LearnerSet learners, LearnerMaste
 
     public int PendingSyncs => _syncs.Count;
 
-    private long Interval => Math.Max(1, peer.Options.Tick / 2);
+    private long Interval => Math.Max(1, context.Options.Tick / 2);
 
-    public void ScheduleNext() => NextTickAt = peer.Now + Interval;
+    public void ScheduleNext() => NextTickAt = context.Now + Interval;
 
     /// <summary>Counts the leader as having answered every round.</summary>
-    public void CountLeader() => _answered.Set(peer.Options.Sid, long.MaxValue);
+    public void CountLeader() => _answered.Set(context.Options.Sid, long.MaxValue);
 
     public void Forget(long sid) => _answered.Set(sid, long.MinValue);
 
-    public void Reconfigure() => _answered.Reconfigure(peer.Membership);
+    public void Reconfigure() => _answered.Reconfigure(membership);
 
-    public void AddSync(LearnerProgress? learner) => _syncs.Add(learner, peer.History.Last);
+    public void AddSync(LearnerProgress? learner) => _syncs.Add(learner, history.Last);
 
     public void SendRound()
     {
-        _sentAt = peer.Now;
+        _sentAt = context.Now;
         Round = _syncs.BeginRound();
         foreach (LearnerProgress learner in learners)
         {
             if (learner.Stage != LearnerStage.Active)
                 continue;
             learner.Pinged(Round);
-            master.Write(learner, QuorumPacketType.Ping, peer.LastProposed);
+            master.Write(learner, QuorumPacketType.Ping, master.LastProposed);
         }
     }
 
     public void SendRoundIfOverdue()
     {
-        if (peer.Now >= _sentAt + Interval)
+        if (context.Now >= _sentAt + Interval)
             SendRound();
     }
 
@@ -58,7 +58,7 @@ internal sealed class PingRounds(ZabPeer peer, LearnerSet learners, LearnerMaste
         foreach (LearnerProgress learner in learners)
         {
             if (learner.Stage == LearnerStage.Synchronised)
-                master.Write(learner, QuorumPacketType.Ping, peer.LastProposed);
+                master.Write(learner, QuorumPacketType.Ping, master.LastProposed);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class PingRounds(ZabPeer peer, LearnerSet learners, LearnerMaste
         if (learner.Answered() is { } round && !learner.IsObserver)
             _answered.Set(learner.Link.Sid, round);
         if (!touches.IsEmpty)
-            peer.Events.Touched(learner.Link, touches);
+            context.Events.Touched(learner.Link, touches);
     }
 
     /// <summary>Starts a round for new <c>sync</c> requests, and answers those that are confirmed.</summary>
@@ -79,10 +79,10 @@ internal sealed class PingRounds(ZabPeer peer, LearnerSet learners, LearnerMaste
             return;
 
         long answered = _answered.Reached;
-        while (_syncs.TryTake(answered, peer.History.Committed, out LearnerProgress? learner))
+        while (_syncs.TryTake(answered, history.Committed, out LearnerProgress? learner))
         {
             if (learner is null)
-                peer.Events.SyncConfirmed();
+                context.Events.SyncConfirmed();
             else if (learner.Stage == LearnerStage.Active && !learner.Link.IsOver)
                 master.AnswerSync(learner);
         }

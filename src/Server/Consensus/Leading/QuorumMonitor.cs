@@ -4,7 +4,8 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>Detects that a leader has lost its quorum, from its connections and from the election notifications of other voters.</summary>
-internal sealed class QuorumMonitor(ZabPeer peer, LeaderPhase phase, LearnerSet learners)
+internal sealed class QuorumMonitor(
+    PeerContext context, Membership membership, LeaderElection election, LeaderPhase phase, LearnerSet learners)
 {
     private readonly SortedSet<long> _defected = [];
 
@@ -20,11 +21,12 @@ internal sealed class QuorumMonitor(ZabPeer peer, LeaderPhase phase, LearnerSet 
     public bool HasTimedOut()
     {
         if (HasQuorum)
-            _quorumSeenAt = peer.Now;
-        return peer.Now - Math.Max(_quorumSeenAt, phase.Since) >= peer.Options.Tick;
+            _quorumSeenAt = context.Now;
+        return context.Now - Math.Max(_quorumSeenAt, phase.Since) >= context.Options.Tick;
     }
 
-    public bool IsMissing(long voter) => voter != peer.Options.Sid && learners.Find(voter) is not { Stage: >= LearnerStage.Synchronised };
+    public bool IsMissing(long voter) =>
+        voter != context.Options.Sid && learners.Find(voter) is not { Stage: >= LearnerStage.Synchronised };
 
     public bool HasDefected(long voter) => _defected.Contains(voter);
 
@@ -41,28 +43,27 @@ internal sealed class QuorumMonitor(ZabPeer peer, LeaderPhase phase, LearnerSet 
     /// <returns>Whether this notification shows that no quorum will follow.</returns>
     public bool RulesOutQuorum(long sid, in ElectionNotification notification)
     {
-        if (!peer.Membership.IsVoter(sid) || learners.Find(sid) is not null)
+        if (!membership.IsVoter(sid) || learners.Find(sid) is not null)
             return false;
 
-        bool isElecting = notification.State == PeerState.Looking && (notification.Round > peer.Election.Round || HasLookedTooLong(sid));
+        bool isElecting = notification.State == PeerState.Looking && (notification.Round > election.Round || HasLookedTooLong(sid));
         if (!isElecting && !SupportsBetterCandidate(notification))
             return false;
 
         _defected.Add(sid);
-        return !peer.Membership.IsQuorum(MayFollow);
+        return !membership.IsQuorum(MayFollow);
     }
 
     private bool SupportsBetterCandidate(in ElectionNotification notification)
     {
-        LeaderElection election = peer.Election;
         Vote vote = new(notification.Leader, notification.Zxid, notification.PeerEpoch, notification.Round);
-        return !phase.IsEstablished && vote.Round >= election.Round && vote.Leader != peer.Options.Sid
+        return !phase.IsEstablished && vote.Round >= election.Round && vote.Leader != context.Options.Sid
             && election.Electorate.MayLead(vote.Leader) && vote.IsBetterThan(election.Current);
     }
 
     /// <summary>A prospective leader expects no unreachable voter to connect. An established leader relies on its pings instead.</summary>
     private bool MayFollow(long voter) =>
-        !_defected.Contains(voter) && (phase.IsEstablished || learners.Find(voter) is not null || peer.Election.MayBeReached(voter));
+        !_defected.Contains(voter) && (phase.IsEstablished || learners.Find(voter) is not null || election.MayBeReached(voter));
 
     /// <summary>
     /// A voter in the same or an earlier round may still be counting votes. If it keeps looking for a tick beyond the final wait, it has
@@ -70,7 +71,7 @@ internal sealed class QuorumMonitor(ZabPeer peer, LeaderPhase phase, LearnerSet 
     /// </summary>
     private bool HasLookedTooLong(long sid)
     {
-        _lookingSince.TryAdd(sid, peer.Now);
-        return !phase.IsEstablished && peer.Now - _lookingSince[sid] >= peer.Election.FinalWait + peer.Options.Tick;
+        _lookingSince.TryAdd(sid, context.Now);
+        return !phase.IsEstablished && context.Now - _lookingSince[sid] >= election.FinalWait + context.Options.Tick;
     }
 }

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
 using Coordination.Server.Consensus.Leading;
 
 namespace Coordination.Server.Consensus.Liveness;
@@ -8,7 +9,8 @@ namespace Coordination.Server.Consensus.Liveness;
 /// notification, because their quorum connection is not open yet or is carrying a snapshot.
 /// </summary>
 /// <remarks>A silent follower stays connected until <c>syncLimit</c>: it delays nothing while the others form a quorum.</remarks>
-internal sealed class LeaderHeartbeat(ZabPeer peer, LearnerMaster master, LearnerSet learners)
+internal sealed class LeaderHeartbeat(
+    PeerContext context, Membership membership, LeaderElection election, Heartbeats heartbeats, LearnerMaster master, LearnerSet learners)
 {
     // Counted in checks and not in time, so that a pause of this server cannot use it up.
     private const int ChecksWithoutQuorum = Heartbeats.PerTimeout / 2;
@@ -16,36 +18,36 @@ internal sealed class LeaderHeartbeat(ZabPeer peer, LearnerMaster master, Learne
     private int _failedChecks;
 
     /// <summary>When the next heartbeat is due.</summary>
-    public long NextTickAt { get; private set; } = peer.Heartbeats.IsEnabled ? peer.Now : long.MaxValue;
+    public long NextTickAt { get; private set; } = heartbeats.IsEnabled ? context.Now : long.MaxValue;
 
     /// <summary>Sends the heartbeats, if they are due.</summary>
     /// <param name="pingRound">The latest round of pings. A reply to this later ping confirms that round too.</param>
     /// <returns>Whether they were due.</returns>
     public bool SendIfDue(long pingRound)
     {
-        if (peer.Now < NextTickAt)
+        if (context.Now < NextTickAt)
             return false;
 
-        NextTickAt = peer.Now + Heartbeats.IntervalOf(peer.Options.HeartbeatTimeout);
+        NextTickAt = context.Now + Heartbeats.IntervalOf(context.Options.HeartbeatTimeout);
         foreach (LearnerProgress learner in learners)
         {
             if (learner is { IsOwn: true, Stage: LearnerStage.Active })
             {
                 learner.Pinged(pingRound);
-                master.Write(learner, QuorumPacketType.Ping, peer.LastProposed);
+                master.Write(learner, QuorumPacketType.Ping, master.LastProposed);
             }
             else if (learner.IsOwn)
             {
-                peer.Election.Announce(learner.Link.Sid);
+                election.Announce(learner.Link.Sid);
             }
         }
 
-        if (!peer.Status.IsEstablished)
+        if (!context.Status.IsEstablished)
         {
-            foreach (long voter in peer.Election.Electorate.Voters)
+            foreach (long voter in election.Electorate.Voters)
             {
-                if (peer.Heartbeats.TimeoutFor(voter) > 0 && learners.Find(voter) is null)
-                    peer.Election.Announce(voter);
+                if (heartbeats.TimeoutFor(voter) > 0 && learners.Find(voter) is null)
+                    election.Announce(voter);
             }
         }
 
@@ -55,8 +57,8 @@ internal sealed class LeaderHeartbeat(ZabPeer peer, LearnerMaster master, Learne
     /// <summary>Counts a check, and returns whether the voters that may be alive have not been a quorum for several checks.</summary>
     public bool HasLostQuorum()
     {
-        QuorumTally tally = peer.Membership.NewTally();
-        IReadOnlyList<long> voters = peer.Election.Electorate.Voters;
+        QuorumTally tally = membership.NewTally();
+        IReadOnlyList<long> voters = election.Electorate.Voters;
         for (int i = 0; i < voters.Count; i++)
         {
             if (!IsSilent(voters[i]))
@@ -70,14 +72,14 @@ internal sealed class LeaderHeartbeat(ZabPeer peer, LearnerMaster master, Learne
     /// <summary>Whether a voter that takes part in heartbeats is disconnected or has been silent for the whole timeout.</summary>
     public bool IsSilent(long voter)
     {
-        int timeout = peer.Heartbeats.TimeoutFor(voter);
+        int timeout = heartbeats.TimeoutFor(voter);
         if (timeout == 0)
             return false;
         if (learners.Find(voter) is not { } learner)
             return true;
 
         // A follower whose event loop is busy cannot answer pings, and repeats its notification instead.
-        long heardAt = Math.Max(Math.Max(learner.HeardAt, learner.ActiveSince), peer.Heartbeats.HeardAt(voter));
-        return learner.Stage == LearnerStage.Active && peer.Now - heardAt >= timeout;
+        long heardAt = Math.Max(Math.Max(learner.HeardAt, learner.ActiveSince), heartbeats.HeardAt(voter));
+        return learner.Stage == LearnerStage.Active && context.Now - heardAt >= timeout;
     }
 }

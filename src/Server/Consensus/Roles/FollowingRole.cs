@@ -69,7 +69,8 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
     }
 
     /// <summary>The observer master, or null if observers connect only to the leader.</summary>
-    public ObserverMaster? Observers { get; } = peer.Options.HasObserverMasters ? new ObserverMaster(peer) : null;
+    public ObserverMaster? Observers { get; } =
+        peer.Options.HasObserverMasters ? new ObserverMaster(peer.Context, peer.History, peer.Membership) : null;
 
     public override long NextTickAt => Math.Min(base.NextTickAt, Observers?.NextTickAt ?? long.MaxValue);
 

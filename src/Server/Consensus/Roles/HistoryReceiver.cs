@@ -21,7 +21,9 @@ internal enum SyncFailure
 /// Committed entries are logged as they arrive. After a SNAP they are applied to the snapshot instead, which then replaces the local files
 /// in one step. Uncommitted entries stay in memory until UPTODATE.
 /// </remarks>
-internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderConfigurations configurations, bool isFromObserverMaster)
+internal sealed class HistoryReceiver(
+    ZabOptions options, ZabOutbox outbox, PeerLog log, HistoryGuard guard, LeaderCheck check, LeaderConfigurations configurations,
+    bool isFromObserverMaster)
 {
     private readonly PendingEntries _pending = new();
     private Zxid _snapshotAt;
@@ -43,7 +45,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
     /// <summary>The leader named by a reconfiguration that was committed during synchronization.</summary>
     public long? DesignatedLeader { get; private set; }
 
-    private History History => peer.History;
+    private History History => log.History;
 
     /// <summary>Handles the first packet, which names the method.</summary>
     public (SyncFailure, string)? Begin(PeerLink link, in QuorumPacketView packet)
@@ -51,7 +53,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
         link.Pending = _pending;
         switch (packet.Type)
         {
-            case QuorumPacketType.Diff or QuorumPacketType.Truncate when !peer.IsTrusted:
+            case QuorumPacketType.Diff or QuorumPacketType.Truncate when !guard.IsTrusted:
                 return (SyncFailure.Violation, $"received {packet.Type}, but this server has no usable history and needs a snapshot");
             case QuorumPacketType.Diff:
                 _pending.Begin(History.Last);
@@ -64,7 +66,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
                 _pending.Begin(packet.Zxid);
                 _pending.ExtendsSnapshot = true;
                 (_snapshotAt, IsSnapshot) = (packet.Zxid, true);
-                peer.Outbox.Transfers.Add(new TransferOrder(TransferKind.LoadSnapshot, link, UpTo: packet.Zxid));
+                outbox.Transfers.Add(new TransferOrder(TransferKind.LoadSnapshot, link, UpTo: packet.Zxid));
                 return null;
             default:
                 return (SyncFailure.Violation, $"received {packet.Type} instead of DIFF, TRUNC or SNAP");
@@ -115,8 +117,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
     public void Truncated()
     {
         _isTruncating = false;
-        if (peer.Membership.Proposed?.Version > Math.Max(History.Last.Value, configurations.NewestInLog))
-            peer.Withdraw();
+        configurations.ForgetTruncatedChange();
         LogCommitted();
     }
 
@@ -134,7 +135,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
             configurations.ForgetChangeBefore(SynchronizedTo);
             _pending.ExtendsSnapshot = false;
             check.BeforeInstallation();
-            peer.OrderInstallation(SynchronizedTo, _pending.Detach());
+            log.OrderInstallation(SynchronizedTo, _pending.Detach());
         }
 
         return true;
@@ -146,7 +147,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
     /// </summary>
     public void TakeLaterCommits()
     {
-        if (_pending.Committed <= SynchronizedTo || _pending.Committed.Epoch != peer.Epochs.Current)
+        if (_pending.Committed <= SynchronizedTo || _pending.Committed.Epoch != log.Epochs.Current)
             return;
 
         Log(committedOnly: true);
@@ -164,7 +165,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
     private void CommitHistory()
     {
         if (History.Committed <= SynchronizedTo)
-            peer.Guard.Adopt(check.Gaps);
+            guard.Adopt(check.Gaps);
         History.Commit(_pending.Committed > SynchronizedTo ? _pending.Committed : SynchronizedTo);
     }
 
@@ -196,10 +197,10 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
         _deferredTruncation = null;
         _isTruncating = last != History.Last;
         if (_isTruncating)
-            peer.OrderTruncation(last);
+            log.OrderTruncation(last);
     }
 
-    private void RequestSnapshot() => peer.SnapshotWantedIn = peer.Epochs.Accepted;
+    private void RequestSnapshot() => guard.SnapshotWantedIn = log.Epochs.Accepted;
 
     // After its snapshot, an Apache leader can send entries that the snapshot already contains, and their commits even later.
     private bool IsInSnapshot(Zxid zxid) => IsSnapshot && zxid <= _snapshotAt;
@@ -238,11 +239,11 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
         LogCommitted();
 
         // Logged entries stay in memory until the leader is known to be established, whereas a snapshot absorbs them at once.
-        if (IsSnapshot || _receivedBytes <= peer.Options.MaxBacklogBytes)
+        if (IsSnapshot || _receivedBytes <= options.MaxBacklogBytes)
             return null;
         RequestSnapshot();
         return (SyncFailure.NeedsSnapshot,
-            $"the missed transactions exceed the {peer.Options.MaxBacklogBytes} bytes that fit in memory; requesting a snapshot instead");
+            $"the missed transactions exceed the {options.MaxBacklogBytes} bytes that fit in memory; requesting a snapshot instead");
     }
 
     private void LogCommitted()
@@ -254,7 +255,7 @@ internal sealed class HistoryReceiver(ZabPeer peer, LeaderCheck check, LeaderCon
     private void Log(bool committedOnly)
     {
         while (_pending.TryTake(committedOnly, out Zxid zxid, out ReadOnlySpan<byte> entry))
-            peer.Append(zxid, entry);
+            log.Append(zxid, entry);
         _pending.Shrink();
     }
 }

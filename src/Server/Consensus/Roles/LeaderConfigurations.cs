@@ -3,19 +3,19 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>Tracks the configurations that a learner receives from one leader, and decides which are in force.</summary>
-/// <param name="peer">The learner.</param>
-internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
+internal sealed class LeaderConfigurations(
+    PeerContext context, History history, Membership membership, MembershipChanges changes, long leader)
 {
     private QuorumConfiguration? _announced;
     private QuorumConfiguration? _leadersNewest;
 
-    /// <summary>The version of the newest configuration in the entries that the leader has sent.</summary>
-    public long NewestInLog { get; private set; }
+    // The version of the newest configuration in the entries that the leader has sent.
+    private long _newestInLog;
 
     /// <summary>Records the configuration in NEWLEADER.</summary>
     public void Announce(in QuorumPacketView packet)
     {
-        if (!peer.Options.ReconfigEnabled || !packet.HasData)
+        if (!context.Options.ReconfigEnabled || !packet.HasData)
             return;
 
         _announced = ReadConfiguration(packet.ReadText());
@@ -23,11 +23,17 @@ internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
             See(_announced);
     }
 
+    public void ForgetTruncatedChange()
+    {
+        if (membership.Proposed?.Version > Math.Max(history.Last.Value, _newestInLog))
+            changes.Withdraw();
+    }
+
     /// <summary>Forgets a proposed change that a snapshot up to this zxid does not contain.</summary>
     public void ForgetChangeBefore(Zxid last)
     {
         if (_announced is not null)
-            ForgetChangeBetween(Math.Max(_announced.Version, NewestInLog), last);
+            ForgetChangeBetween(Math.Max(_announced.Version, _newestInLog), last);
     }
 
     /// <summary>
@@ -36,23 +42,23 @@ internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
     /// </summary>
     public void ForgetChangeBetween(long known, Zxid later)
     {
-        if (peer.Membership.Proposed?.Version is { } version && new Zxid(version).Counter > 0
-            && version > Math.Max(known, peer.History.Last.Value) && version < later.Value)
+        if (membership.Proposed?.Version is { } version && new Zxid(version).Counter > 0
+            && version > Math.Max(known, history.Last.Value) && version < later.Value)
         {
-            peer.Withdraw();
+            changes.Withdraw();
         }
     }
 
     /// <summary>Records a configuration that the leader sends before its history.</summary>
     public void ReceiveMembers(in QuorumPacketView packet)
     {
-        if (!peer.Options.ReconfigEnabled || ReadConfiguration(packet.ReadText()) is not { } members)
+        if (!context.Options.ReconfigEnabled || ReadConfiguration(packet.ReadText()) is not { } members)
             return;
 
         if (packet.Type == OwnPackets.CommittedMembers)
-            peer.Activate(members);
+            changes.Activate(members);
         else
-            peer.See(members, peer.Outbox.Log.Entries.Count);
+            changes.See(members, context.Outbox.Log.Entries.Count);
     }
 
     private QuorumConfiguration? ReadConfiguration(string text)
@@ -65,7 +71,7 @@ internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
         }
         catch (QuorumConfigurationException wrong)
         {
-            peer.Note(PeerTraceKind.Violation, leader, $"cannot parse the leader's configuration: {wrong.Message}");
+            context.Note(PeerTraceKind.Violation, leader, $"cannot parse the leader's configuration: {wrong.Message}");
             return null;
         }
     }
@@ -80,27 +86,27 @@ internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
             return;
 
         if (IsAgreed(_announced))
-            peer.Activate(_announced);
-        if (peer.Membership.Proposed is not { } proposed)
+            changes.Activate(_announced);
+        if (membership.Proposed is not { } proposed)
             return;
 
-        if (proposed.Version > Math.Max(_announced.Version, NewestInLog))
-            peer.Withdraw();
+        if (proposed.Version > Math.Max(_announced.Version, _newestInLog))
+            changes.Withdraw();
         else if (IsAgreed(proposed))
-            peer.Activate(proposed);
+            changes.Activate(proposed);
     }
 
     // The initial version is committed when its leader is established, and every later one with its transaction.
     private bool IsAgreed(QuorumConfiguration configuration) =>
-        new Zxid(configuration.Version).Counter == 0 || configuration.Version <= peer.History.Committed.Value;
+        new Zxid(configuration.Version).Counter == 0 || configuration.Version <= history.Committed.Value;
 
     /// <summary>Records the configuration that an entry proposes, if any.</summary>
     public void LookForConfiguration(ReadOnlySpan<byte> entry)
     {
-        if (!peer.Options.ReconfigEnabled || peer.Events.FindConfiguration(entry) is not { } configuration)
+        if (!context.Options.ReconfigEnabled || context.Events.FindConfiguration(entry) is not { } configuration)
             return;
 
-        NewestInLog = configuration.Version;
+        _newestInLog = configuration.Version;
         See(configuration);
     }
 
@@ -111,9 +117,9 @@ internal sealed class LeaderConfigurations(ZabPeer peer, long leader)
     private void See(QuorumConfiguration configuration)
     {
         if (_leadersNewest is { } earlier && earlier.Version < configuration.Version)
-            peer.Activate(earlier);
+            changes.Activate(earlier);
         if (_leadersNewest is null || _leadersNewest.Version < configuration.Version)
             _leadersNewest = configuration;
-        peer.See(configuration, peer.Outbox.Log.Entries.Count);
+        changes.See(configuration, context.Outbox.Log.Entries.Count);
     }
 }

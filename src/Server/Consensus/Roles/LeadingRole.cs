@@ -31,21 +31,22 @@ internal sealed class LeadingRole : Role
     public LeadingRole(ZabPeer peer)
         : base(peer)
     {
-        InvariantException.Require(peer.IsDiskQuiet, "A server cannot lead before its history is on disk.");
+        InvariantException.Require(peer.Log.IsDiskQuiet, "A server cannot lead before its history is on disk.");
         _initialLast = peer.History.Last;
-        _phase = new LeaderPhase(peer);
-        _learners = new LearnerSet(peer);
-        _master = new LearnerMaster(peer);
-        _audit = new DigestAudit(peer, _learners);
-        _commits = new CommitTracker(peer, _learners);
-        _quorum = new QuorumMonitor(peer, _phase, _learners);
-        _pings = new PingRounds(peer, _learners, _master);
-        _heartbeat = new LeaderHeartbeat(peer, _master, _learners);
-        _disks = new DiskPolicy(peer, _phase, _learners, _master);
-        _discovery = new EpochDiscovery(peer, _phase, _learners, _master);
-        _broadcaster = new Broadcaster(peer, _learners, _master, _disks);
-        _synchronizer = new LearnerSynchronizer(peer, _phase, _learners, _master, _broadcaster, _disks, _audit);
-        _transfer = new LeaderTransfer(peer, _phase, _learners, _broadcaster);
+        (PeerContext context, History history, Membership membership) = (peer.Context, peer.History, peer.Membership);
+        _phase = new LeaderPhase(context, membership, peer.Election, peer.Attempts);
+        _learners = new LearnerSet(context, membership);
+        _master = new LearnerMaster(context, history, membership);
+        _audit = new DigestAudit(context, history, membership, peer.Guard, peer.Election, peer.Digests, _learners);
+        _commits = new CommitTracker(Me, history, peer.Epochs, membership, _learners);
+        _quorum = new QuorumMonitor(context, membership, peer.Election, _phase, _learners);
+        _pings = new PingRounds(context, history, membership, _learners, _master);
+        _heartbeat = new LeaderHeartbeat(context, membership, peer.Election, peer.Heartbeats, _master, _learners);
+        _disks = new DiskPolicy(context, history, membership, peer.FullDisks, _phase, _learners, _master);
+        _discovery = new EpochDiscovery(context, peer.Log, membership, peer.Guard, peer.Votes, _phase, _learners, _master);
+        _broadcaster = new Broadcaster(context, history, _learners, _master, _disks);
+        _synchronizer = new LearnerSynchronizer(context, history, _phase, _learners, _master, _broadcaster, _disks, _audit);
+        _transfer = new LeaderTransfer(context, history, membership, _phase, _learners, _master, _broadcaster);
         _learners.Removed += _transfer.AbandonIfNoCandidate;
     }
 
@@ -88,9 +89,9 @@ internal sealed class LeadingRole : Role
             return;
 
         LearnerProgress learner = link.Learner!;
-        if (!Peer.IsPlausible(link.Sid, learner.AcceptedEpoch))
+        if (!IsPlausible(link.Sid, learner.AcceptedEpoch))
         {
-            Peer.Close(link, LinkCloseReason.Refused);
+            Context.Close(link, LinkCloseReason.Refused);
             return;
         }
 
@@ -116,7 +117,7 @@ internal sealed class LeadingRole : Role
                 ReceivePromise(learner, packet);
                 break;
             case QuorumPacketType.Ack when learner.Stage > LearnerStage.AwaitingHistoryAck:
-                _commits.Acknowledge(learner, packet.Zxid);
+                _commits.Acknowledge(learner, packet.Zxid, Peer.Now);
                 break;
             case QuorumPacketType.Ack when learner.Stage == LearnerStage.AwaitingHistoryAck && packet.Zxid == Zxid.Create(_master.Epoch, 0):
                 _commits.AcknowledgeHistory(learner);
@@ -187,6 +188,8 @@ internal sealed class LeadingRole : Role
         if (!_discovery.TryTakePromise(learner, packet))
             return;
 
+        // A learner reports a full disk before its ACKEPOCH, so the absence of a report means that it has free space.
+        Peer.FullDisks.Hear(learner.Link.Sid, learner.HasFullDisk);
         if (_phase.Stage >= LeadingStage.Synchronising)
             _synchronizer.Plan(learner);
         else
@@ -220,15 +223,15 @@ internal sealed class LeadingRole : Role
 
         // An earlier leader announced this reconfiguration, but its entry is not in this history and can no longer be committed.
         if (Peer.Membership.Proposed is { } unknown && new Zxid(unknown.Version) is { Counter: > 0 } version && version > _initialLast)
-            Peer.Withdraw();
+            Peer.Changes.Withdraw();
 
         // With reconfiguration enabled, the first leader versions the initial configuration, so that later ones can be ordered after it.
         if (Peer.Options.ReconfigEnabled && Peer.Membership.LastSeen.Version == 0)
-            Peer.See(Peer.Membership.Committed.WithVersion(Zxid.Create(_master.Epoch, 0).Value), Peer.Outbox.Log.Entries.Count);
+            Peer.Changes.See(Peer.Membership.Committed.WithVersion(Zxid.Create(_master.Epoch, 0).Value), Peer.Outbox.Log.Entries.Count);
         UpdateQuorums();
         _commits.AcknowledgeOwn(Peer.History.Persisted);
         _pings.CountLeader();
-        _synchronizer.Begin();
+        _synchronizer.Begin(Peer.Membership.NewTally());
         EstablishWhenAcknowledged();
     }
 
@@ -239,11 +242,11 @@ internal sealed class LeadingRole : Role
 
         _phase.Enter(LeadingStage.Established);
         Peer.History.Commit(_initialLast);
-        Peer.Note(PeerTraceKind.Established, Me, $"epoch {_master.Epoch}, history up to {_initialLast}");
+        Context.Note(PeerTraceKind.Established, Me, $"epoch {_master.Epoch}, history up to {_initialLast}");
         Peer.Election.Establish(_master.Epoch);
         if (Peer.Membership.Proposed is { } inherited)
         {
-            Peer.Activate(inherited);
+            Peer.Changes.Activate(inherited);
             UpdateQuorums();
         }
 
@@ -265,7 +268,7 @@ internal sealed class LeadingRole : Role
 
     public bool MayPropose => _phase.MayPropose;
 
-    public Zxid LastProposed => _broadcaster.LastProposed;
+    public Zxid LastProposed => _master.LastProposed;
 
     public bool RefusesWrites => _disks.RefusesWrites;
 
@@ -291,7 +294,7 @@ internal sealed class LeadingRole : Role
         InvariantException.Require(next.Version == zxid.Value, "A configuration's version must be the zxid of its proposal.");
 
         // The configuration is saved before its entry, which is the last one in the outbox.
-        Peer.See(next, Peer.Outbox.Log.Entries.Count - 1);
+        Peer.Changes.See(next, Peer.Outbox.Log.Entries.Count - 1);
         _commits.ReconfigurationZxid = zxid;
         UpdateQuorums();
         Propose(zxid, entry);
@@ -419,7 +422,7 @@ internal sealed class LeadingRole : Role
 
     private void ActivateConfiguration(long designated)
     {
-        Peer.Activate(Peer.Membership.Proposed!);
+        Peer.Changes.Activate(Peer.Membership.Proposed!);
         _commits.ReconfigurationZxid = Zxid.Zero;
         UpdateQuorums();
         bool isGraceful = Peer.History.Committed == Peer.History.Last;
@@ -448,7 +451,8 @@ internal sealed class LeadingRole : Role
                 $"it has the largest backlog ({slowest.WaitingBytes} bytes), and the total for non-voting members exceeds the limit");
         }
 
-        while (_phase.IsEstablished && ReplicationLag.FindFollowerToDrop(Peer, _learners) is { } slowest)
+        while (_phase.IsEstablished
+            && ReplicationLag.FindFollowerToDrop(Peer.Options, Peer.History, Peer.Membership, _learners) is { } slowest)
         {
             _learners.Drop(slowest, LinkCloseReason.TooSlow,
                 $"it lags by {slowest.WaitingBytes} bytes, which exceeds the memory for lagging followers, and the other members form a "
@@ -493,11 +497,11 @@ internal sealed class LeadingRole : Role
     }
 
     private void LoseQuorum(string cause, Func<long, bool> isMissing) =>
-        StepDown($"{cause} {ZabPeer.NameServers([.. Peer.Election.Electorate.Voters.Where(isMissing)])}", PeerTraceKind.QuorumLost);
+        StepDown($"{cause} {PeerTrace.NameServers([.. Peer.Election.Electorate.Voters.Where(isMissing)])}", PeerTraceKind.QuorumLost);
 
     private void StepDown(string reason, PeerTraceKind kind = PeerTraceKind.SteppedDown)
     {
-        Peer.Note(kind, Me, reason);
+        Context.Note(kind, Me, reason);
         Peer.BecomeLooking(reason);
     }
 }

@@ -30,9 +30,9 @@ internal abstract class LearnerRole : Role
         : base(peer)
     {
         (_leader, _master) = (leader, master);
-        _check = new LeaderCheck(peer, Source);
-        _configurations = new LeaderConfigurations(peer, leader);
-        _receiver = new HistoryReceiver(peer, _check, _configurations, isFromObserverMaster: master is not null);
+        _check = new LeaderCheck(peer.Context, peer.Log, peer.Guard, peer.Votes, Source);
+        _configurations = new LeaderConfigurations(peer.Context, peer.History, peer.Membership, peer.Changes, leader);
+        _receiver = new HistoryReceiver(peer.Options, peer.Outbox, peer.Log, peer.Guard, _check, _configurations, master is not null);
         _watch = new LeaderWatch(leader, master is null ? peer.Heartbeats.TimeoutFor(leader) : 0);
     }
 
@@ -62,7 +62,7 @@ internal abstract class LearnerRole : Role
         // Until its installation is ordered, only this role can release the received snapshot, which is a whole second tree.
         if (_receiver.IsSnapshot && Stage == LearningStage.Synchronising)
             Peer.Outbox.Transfers.Add(new TransferOrder(TransferKind.DiscardSnapshot, Link));
-        Peer.Close(Link, LinkCloseReason.RoleChanged);
+        Context.Close(Link, LinkCloseReason.RoleChanged);
     }
 
     public override void LeaderReached(PeerLink link)
@@ -205,7 +205,7 @@ internal abstract class LearnerRole : Role
         else if (State == PeerState.Observing)
             Peer.Masters.Fail();
         if (IsServing && _master is null)
-            Peer.Note(PeerTraceKind.LeaderLost, _leader, reason);
+            Context.Note(PeerTraceKind.LeaderLost, _leader, reason);
         Peer.BecomeLooking($"{(_master is null ? "leader" : "observer master")} {Source}: {reason}");
     }
 
@@ -234,7 +234,7 @@ internal abstract class LearnerRole : Role
         }
 
         // A server that has never accepted an epoch has nothing to compare with, and may join an ensemble of any age.
-        if (Peer.Epochs.Accepted > 0 && !Peer.IsPlausible(_leader, epoch))
+        if (Peer.Epochs.Accepted > 0 && !IsPlausible(_leader, epoch))
         {
             Lose("its epoch is implausibly high");
             return;
@@ -263,14 +263,14 @@ internal abstract class LearnerRole : Role
 
         // After a failed DIFF or TRUNC, report an empty log to get a snapshot. That holds for the same leader in any epoch, because it may
         // have no quorum without this server. Another leader is told the real end of the log.
-        bool wantsSnapshot = Peer.SnapshotWantedIn != 0 && Peer.PromisedTo == _leader;
+        bool wantsSnapshot = Peer.Guard.SnapshotWantedIn != 0 && Peer.Epochs.PromisedTo == _leader;
         if (!wantsSnapshot)
-            Peer.SnapshotWantedIn = 0;
-        Peer.PromisedTo = _leader;
+            Peer.Guard.SnapshotWantedIn = 0;
+        Peer.Epochs.PromisedTo = _leader;
         var writer = new JuteWriter(Link!.Output);
         QuorumPacketWriter.WriteAckEpoch(
             ref writer,
-            wantsSnapshot ? Zxid.Zero : Peer.ReportedLast,
+            wantsSnapshot ? Zxid.Zero : Peer.Guard.ReportedLast,
             _promisedBefore ? EpochPromise.MadeBefore : new EpochPromise(Peer.Epochs.Current));
         Send(ref writer);
     }
@@ -293,7 +293,7 @@ internal abstract class LearnerRole : Role
 
     public override void TruncationFailed()
     {
-        Peer.SnapshotWantedIn = _epoch;
+        Peer.Guard.SnapshotWantedIn = _epoch;
         Lose("cannot truncate the log at the requested zxid; requesting a snapshot instead");
     }
 
@@ -348,14 +348,14 @@ internal abstract class LearnerRole : Role
         Stage = LearningStage.Serving;
         Acknowledge(Zxid.Create(_epoch, 0));
         _receiver.Finish();
-        Peer.SnapshotWantedIn = 0;
+        Peer.Guard.SnapshotWantedIn = 0;
         Peer.Masters.Succeed();
         Peer.Election.Establish(_epoch);
         _configurations.ActivateAnnounced();
         RestartDeadline();
         if (Peer.IsDiskFull)
             ReportDisk();
-        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, _leaderIsOwn, Master: _master));
+        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, _leaderIsOwn) { Master = _master });
         Follow(_receiver.DesignatedLeader ?? _leader, "the configuration changed during synchronization");
     }
 
@@ -464,10 +464,10 @@ internal abstract class LearnerRole : Role
                 break;
             case QuorumPacketType.Revalidate:
                 Peer.Statistics.Revalidations++;
-                Peer.Events.Revalidated(packet.ReadData<RevalidateResponse>());
+                Context.Events.Revalidated(packet.ReadData<RevalidateResponse>());
                 break;
             case QuorumPacketType.Sync:
-                Peer.Events.SyncAnswered();
+                Context.Events.SyncAnswered();
                 break;
             case OwnPackets.HandOver:
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
@@ -490,7 +490,7 @@ internal abstract class LearnerRole : Role
                 break;
             default:
                 // Apache ignores unknown packets too, and a later release may add some.
-                Peer.Note(PeerTraceKind.Violation, _leader, $"ignored an unexpected {packet.Type} packet");
+                Context.Note(PeerTraceKind.Violation, _leader, $"ignored an unexpected {packet.Type} packet");
                 break;
         }
     }
@@ -504,7 +504,7 @@ internal abstract class LearnerRole : Role
         // Connecting can be slow, for example with a dead name server. Each failed attempt allows the next one more time.
         bool isConnecting = Link is null && Peer.Attempts.Failures > 0
             && Peer.Now < _deadline - Peer.Options.InitMilliseconds + Peer.Attempts.StepLimit;
-        bool isNotReading = Link is not null && ReplicationLag.IsDiskBehind(Peer, Link);
+        bool isNotReading = Link is not null && Peer.IsDiskBehind(Link);
         if (!isConnecting && !isNotReading)
             return _watch.HasExpired(Peer.Now);
 
@@ -536,7 +536,7 @@ internal abstract class LearnerRole : Role
         }
 
         _configurations.LookForConfiguration(entry);
-        Peer.Append(zxid, entry);
+        Peer.Log.Append(zxid, entry);
         return true;
     }
 
@@ -544,14 +544,14 @@ internal abstract class LearnerRole : Role
     protected void Activate(ActivationHeader header)
     {
         if (Peer.Membership.Proposed is { } proposed)
-            Peer.Activate(proposed);
+            Peer.Changes.Activate(proposed);
         Follow(header.DesignatedLeader, $"the new configuration makes server {header.DesignatedLeader} the leader");
     }
 
     private void AnswerPing(Zxid zxid)
     {
         var writer = new JuteWriter(Link!.Output);
-        QuorumPacketWriter.WritePingReply(ref writer, zxid, Peer.Events.TakeTouches());
+        QuorumPacketWriter.WritePingReply(ref writer, zxid, Context.Events.TakeTouches());
         Send(ref writer);
         _watch.Answer(Peer.Now);
     }

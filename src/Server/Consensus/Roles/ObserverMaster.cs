@@ -8,10 +8,10 @@ namespace Coordination.Server.Consensus.Roles;
 /// Serves observers on a follower (<c>observerMasterPort</c>). To them it acts as an established leader: it synchronizes them with the
 /// committed history, sends them each commit, and relays their requests to the leader.
 /// </summary>
-internal sealed class ObserverMaster(ZabPeer peer)
+internal sealed class ObserverMaster(PeerContext context, History history, Membership membership)
 {
-    private readonly LearnerSet _observers = new(peer);
-    private readonly LearnerMaster _master = new(peer);
+    private readonly LearnerSet _observers = new(context, membership);
+    private readonly LearnerMaster _master = new(context, history, membership);
     private Zxid _informedUpTo;
     private long _nextPingAt = long.MaxValue;
 
@@ -32,25 +32,24 @@ internal sealed class ObserverMaster(ZabPeer peer)
 
     public IReadOnlyList<LearnerProgress> Observers => _observers.All;
 
-    private History History => peer.History;
-
     /// <summary>Admits an observer. The follower must be serving.</summary>
     public void Arrived(PeerLink link)
     {
         LearnerProgress observer = link.Learner!;
-        _master.Epoch = peer.Status.Epoch;
+        _master.Epoch = context.Status.Epoch;
         _observers.DropPrevious(link.Sid);
         if (FindReasonToReject(observer) is { } reason)
         {
-            peer.Close(link, LinkCloseReason.Refused, reason);
+            context.Close(link, LinkCloseReason.Refused, reason);
             return;
         }
 
         // With other observers connected, the position must stay, because they may not have the latest commits yet.
         if (_observers.Count == 0)
-            _informedUpTo = History.Committed;
+            _informedUpTo = history.Committed;
         _observers.Add(observer);
-        _master.ProposeEpoch(observer, observer.IsOwn && peer.Status.LeaderIsOwn ? peer.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
+        bool hasExtensions = observer.IsOwn && context.Status.LeaderIsOwn;
+        _master.ProposeEpoch(observer, hasExtensions ? context.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
         if (_nextPingAt == long.MaxValue)
             PingSoon();
     }
@@ -64,7 +63,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
         if (_observers.Find(link) is not { } observer)
             return;
 
-        observer.HeardAt = peer.Now;
+        observer.HeardAt = context.Now;
         switch (packet.Type)
         {
             case QuorumPacketType.AckEpoch when observer.Stage == LearnerStage.AwaitingPromise:
@@ -82,7 +81,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
                 break;
             case QuorumPacketType.Ping when observer.Stage == LearnerStage.Active:
                 if (packet.Data.Length > 0)
-                    peer.Events.Touched(link, packet.Data);
+                    context.Events.Touched(link, packet.Data);
                 break;
             case QuorumPacketType.Request or QuorumPacketType.Revalidate when observer.Stage == LearnerStage.Active:
                 if (!_master.TryTake(observer, packet))
@@ -99,7 +98,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
                 Drop(observer, LinkCloseReason.Refused, "it keeps its own data instead of taking this server's");
                 break;
             default:
-                peer.Violation(link, $"unexpected {packet.Type} packet from an observer in stage {observer.Stage}");
+                Drop(observer, LinkCloseReason.Violation, $"unexpected {packet.Type} packet from an observer in stage {observer.Stage}");
                 break;
         }
     }
@@ -115,14 +114,14 @@ internal sealed class ObserverMaster(ZabPeer peer)
         if (_observers.Find(link) is not { Stage: LearnerStage.Transferring } observer)
             return;
 
-        observer.HeardAt = peer.Now;
+        observer.HeardAt = context.Now;
         observer.SentTo = upTo;
-        _master.Continue(observer, History.Committed);
+        _master.Continue(observer, history.Committed);
     }
 
     public void Tick()
     {
-        if (peer.Now < _nextPingAt)
+        if (context.Now < _nextPingAt)
             return;
 
         _nextPingAt = long.MaxValue;
@@ -132,7 +131,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
             if (_master.FindReasonToDrop(observer) is { } reason)
                 Drop(observer, LinkCloseReason.TooSlow, reason);
             else if (observer.Stage == LearnerStage.Active)
-                _master.Write(observer, QuorumPacketType.Ping, History.Committed);
+                _master.Write(observer, QuorumPacketType.Ping, history.Committed);
         }
 
         LimitBacklog();
@@ -146,12 +145,12 @@ internal sealed class ObserverMaster(ZabPeer peer)
     /// <param name="activation">The next leader, if the last entry changes the configuration.</param>
     public void Inform(ActivationHeader? activation = null)
     {
-        Zxid committed = History.Committed;
+        Zxid committed = history.Committed;
         if (_observers.Count == 0 || committed == _informedUpTo)
             return;
 
-        long first = History.FindAfter(_informedUpTo);
-        long end = History.FindAfter(committed);
+        long first = history.FindAfter(_informedUpTo);
+        long end = history.FindAfter(committed);
         _informedUpTo = committed;
         foreach (LearnerProgress observer in _observers)
         {
@@ -169,7 +168,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
     private void PingSoon()
     {
         if (_observers.Count > 0 && _nextPingAt == long.MaxValue)
-            _nextPingAt = peer.Now + Math.Max(1, peer.Options.Tick / 4);
+            _nextPingAt = context.Now + Math.Max(1, context.Options.Tick / 4);
     }
 
     /// <summary>
@@ -191,7 +190,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
             return;
 
         // Apache uses counter 0 for the state at the start of an epoch. That is not an entry, and there may never be one to wait for.
-        Zxid committed = History.Committed;
+        Zxid committed = history.Committed;
         if (observer.Last > committed && observer.Last == Zxid.Create(_master.Epoch, 0))
             observer.Last = committed;
 
@@ -223,7 +222,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
             return "it connected as a follower, but this port serves only observers";
         if (observer.AcceptedEpoch > _master.Epoch)
             return $"it has accepted epoch {observer.AcceptedEpoch}, but this server is in epoch {_master.Epoch}";
-        return _observers.Count >= peer.Options.MaxObservers ? $"the limit of {_observers.Count} observers is reached" : null;
+        return _observers.Count >= context.Options.MaxObservers ? $"the limit of {_observers.Count} observers is reached" : null;
     }
 
     private void Drop(LearnerProgress observer, LinkCloseReason reason, string detail)
@@ -309,7 +308,7 @@ internal sealed class ObserverMaster(ZabPeer peer)
             return false;
 
         Inform();
-        peer.Outbox.AnswerRevalidation(observer.Link, response);
+        context.Outbox.AnswerRevalidation(observer.Link, response);
         return true;
     }
 

@@ -17,6 +17,8 @@ internal abstract class Role(ZabPeer peer)
 
     protected ZabPeer Peer { get; } = peer;
 
+    protected PeerContext Context => Peer.Context;
+
     public abstract void Enter();
 
     /// <summary>Closes the role's links.</summary>
@@ -36,7 +38,7 @@ internal abstract class Role(ZabPeer peer)
     {
     }
 
-    public virtual void LeaderReached(PeerLink link) => Peer.Close(link, LinkCloseReason.RoleChanged);
+    public virtual void LeaderReached(PeerLink link) => Context.Close(link, LinkCloseReason.RoleChanged);
 
     public virtual void LeaderUnreachable(long sid)
     {
@@ -78,5 +80,18 @@ internal abstract class Role(ZabPeer peer)
 
     public virtual void CompleteTurn()
     {
+    }
+
+    /// <summary>
+    /// Whether a peer's epoch is plausible. Epochs end at 2^31, so accepting an arbitrary one could leave none for later leaders.
+    /// </summary>
+    protected bool IsPlausible(long sid, int epoch)
+    {
+        if (epoch - (long)Peer.Epochs.Accepted <= Peer.Options.MaxEpochJump)
+            return true;
+
+        Context.Note(
+            PeerTraceKind.ImplausibleEpoch, sid, $"it reports epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}");
+        return false;
     }
 }

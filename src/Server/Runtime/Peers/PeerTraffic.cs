@@ -178,7 +178,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     {
         if (peer.Link.Pending is not { } pending || peer.Connection.HasEnded)
             return false;
-        if (peer.Receiver?.TryAbsorb(pending) != false && !ReplicationLag.IsDiskBehind(parts.Peer, peer.Link))
+        if (peer.Receiver?.TryAbsorb(pending) != false && !parts.Peer.IsDiskBehind(peer.Link))
             return false;
 
         _paused = peer;
@@ -190,7 +190,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     {
         if (_paused is not { } peer)
             return;
-        if (!peer.IsGone && (peer.Receiver is { IsLoading: true } || ReplicationLag.IsDiskBehind(parts.Peer, peer.Link)))
+        if (!peer.IsGone && (peer.Receiver is { IsLoading: true } || parts.Peer.IsDiskBehind(peer.Link)))
             return;
 
         _paused = null;

@@ -15,11 +15,11 @@ internal sealed class CoreScript : IPeerEvents
     private long _links;
 
     public CoreScript(
-        long sid, int voters = 2, int observers = 0, Zxid last = default, int accepted = 0, int current = 0, Func<ZabOptions, ZabOptions>? options = null,
-        QuorumConfiguration? proposed = null, bool isTrusted = true, Func<ZabStart, ZabStart>? starts = null)
+        long sid, int voters = 2, int observers = 0, Zxid last = default, int accepted = 0, int current = 0,
+        Func<ZabOptions, ZabOptions>? options = null, Func<ZabStart, ZabStart>? starts = null)
     {
         var configured = new ZabOptions { Sid = sid, Tick = 1000, InitLimit = 10, SyncLimit = 5 };
-        var start = new ZabStart(last, accepted, current, new SmallWorld(voters, observers).Configuration, proposed, IsTrusted: isTrusted);
+        var start = new ZabStart(last, accepted, current, new SmallWorld(voters, observers).Configuration);
         Core = new ZabPeer(options?.Invoke(configured) ?? configured, starts?.Invoke(start) ?? start, _outbox, this);
         Turn(static _ => { });
     }

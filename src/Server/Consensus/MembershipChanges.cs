@@ -1,0 +1,53 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
+
+namespace Coordination.Server.Consensus;
+
+/// <summary>Changes the <see cref="Membership"/>, saves each change, and updates the parts that depend on the members.</summary>
+internal sealed class MembershipChanges(PeerContext context, Membership membership, LeaderElection election, ApacheSizeLimit sizeLimit)
+{
+    /// <summary>
+    /// Records a proposed configuration, and saves it before its entry. A server that has acknowledged the entry must still require the new
+    /// quorum after a crash (ZOOKEEPER-1324). The configuration is ignored unless it is the newest.
+    /// </summary>
+    /// <param name="afterEntries">How many entries of the outbox's log precede it.</param>
+    public void See(QuorumConfiguration configuration, int afterEntries)
+    {
+        if (!membership.Propose(configuration))
+            return;
+
+        context.Note(PeerTraceKind.ConfigurationChanged, -1, $"version {configuration.Version:x} was proposed");
+        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.KeepProposed, afterEntries, Configuration: configuration));
+        MembersChanged();
+    }
+
+    /// <summary>Discards the proposed configuration, because a leader whose epoch a quorum has accepted does not have it.</summary>
+    public void Withdraw()
+    {
+        if (membership.Proposed is not { } proposed)
+            return;
+
+        context.Note(PeerTraceKind.ConfigurationChanged, -1, $"proposed version {proposed.Version:x} was discarded");
+        membership.Withdraw();
+        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.ForgetProposed, context.Outbox.Log.Entries.Count));
+        MembersChanged();
+    }
+
+    /// <summary>Records and saves a committed configuration.</summary>
+    public void Activate(QuorumConfiguration configuration)
+    {
+        if (!membership.Activate(configuration))
+            return;
+
+        context.Note(PeerTraceKind.ConfigurationChanged, -1, $"version {configuration.Version:x}");
+        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.KeepCommitted, context.Outbox.Log.Entries.Count, Configuration: configuration));
+        MembersChanged();
+        context.Events.ConfigurationActivated(configuration);
+    }
+
+    private void MembersChanged()
+    {
+        election.Reconfigure(membership.ToElectorate());
+        sizeLimit.Update();
+    }
+}

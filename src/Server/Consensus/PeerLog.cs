@@ -1,0 +1,52 @@
+using Coordination.Protocol;
+
+namespace Coordination.Server.Consensus;
+
+/// <summary>A member's history and epochs, and the disk orders that change them.</summary>
+internal sealed class PeerLog
+{
+    private readonly ZabOutbox _outbox;
+    private int _pendingRewrites;
+
+    public PeerLog(ZabOptions options, ZabStart start, Zxid agreed, ZabOutbox outbox)
+    {
+        _outbox = outbox;
+        Epochs = new Epochs(start.AcceptedEpoch, start.CurrentEpoch, outbox);
+        History = new History(start.Last, options.MaxHistoryBytes, agreed);
+        if (start.Recent is { } recent)
+        {
+            History.Recover(recent.Before, recent.Batches);
+            recent.Release();
+        }
+    }
+
+    public History History { get; }
+
+    public Epochs Epochs { get; }
+
+    /// <summary>Whether no log write, epoch save, truncation or installation is in flight.</summary>
+    public bool IsDiskQuiet => _pendingRewrites == 0 && !Epochs.IsSaving && History.Persisted == History.Last;
+
+    public void Append(Zxid zxid, ReadOnlySpan<byte> entry)
+    {
+        _outbox.Log.Add(zxid, entry);
+        History.Append(zxid, entry);
+    }
+
+    public void OrderTruncation(Zxid last) => OrderRewrite(DiskOrderKind.Truncate, last, entries: null);
+
+    /// <summary>Orders the received snapshot, extended by entries, to replace the tree and the log.</summary>
+    public void OrderInstallation(Zxid last, LogBatch entries) => OrderRewrite(DiskOrderKind.InstallSnapshot, last, entries);
+
+    /// <summary>Records that a truncation or an installation has ended.</summary>
+    public void CompleteRewrite()
+    {
+        _pendingRewrites--;
+    }
+
+    private void OrderRewrite(DiskOrderKind kind, Zxid last, LogBatch? entries)
+    {
+        _pendingRewrites++;
+        _outbox.Disk.Add(new DiskOrder(kind, _outbox.Log.Entries.Count, last, Entries: entries));
+    }
+}
