@@ -51,6 +51,7 @@ internal sealed class Epochs
     public void Saved(int accepted, int current)
     {
         InvariantException.Require(IsSaving, "The disk confirmed an epoch save that was not requested.");
+        InvariantException.Require(accepted >= Accepted && current >= Current, "The disk confirmed epochs below the saved ones.");
         IsSaving = false;
         Accepted = accepted;
         Current = current;

@@ -41,11 +41,13 @@ internal sealed class PeerLog
     /// <summary>Records that a truncation or an installation has ended.</summary>
     public void CompleteRewrite()
     {
+        InvariantException.Require(_pendingRewrites > 0, "The disk confirmed a truncation or installation that was not requested.");
         _pendingRewrites--;
     }
 
     private void OrderRewrite(DiskOrderKind kind, Zxid last, LogBatch? entries)
     {
+        InvariantException.Require(last >= History.Agreed, "A truncation or snapshot would discard committed entries.");
         _pendingRewrites++;
         _outbox.Disk.Add(new DiskOrder(kind, _outbox.Log.Entries.Count, last, Entries: entries));
     }

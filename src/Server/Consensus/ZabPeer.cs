@@ -499,6 +499,8 @@ internal sealed class ZabPeer : IPeer
 
     internal void BeginElection()
     {
+        InvariantException.Require(Log.IsDiskQuiet, "A vote must name a history that is on disk.");
+        InvariantException.Require(History.Last.Epoch <= Epochs.Current, "A vote must not name entries from after its current epoch.");
         Candidacy candidacy = new(Membership.ToElectorate(), IsObserver, Guard.ReportedLast, Epochs.Current, History.Agreed);
         Election.Begin(candidacy with { OnlyVotes = Votes.Join.IsPending }, Now);
     }

@@ -65,6 +65,7 @@ internal sealed class Broadcaster(PeerContext context, History history, LearnerS
         long first = history.FindAfter(history.Committed);
         history.Commit(zxid);
         long end = history.FindAfter(zxid);
+        InvariantException.Require(end > first && history.ZxidAt(end - 1) == zxid, "A commit must name an uncommitted entry.");
         context.Statistics.Commits += end - first;
         SendToRequesterFirst();
         foreach (LearnerProgress learner in learners)

@@ -28,8 +28,16 @@ internal sealed class CommitTracker(long me, History history, Epochs epochs, Mem
         }
     }
 
+    /// <summary>Whether a quorum has fsynced an entry. A reconfiguration needs the new quorum too.</summary>
+    public bool IsDurable(Zxid zxid) => _acknowledged.HasReached(membership.CommittedQuorum, zxid.Value)
+        && (zxid != ReconfigurationZxid || _acknowledged.HasReached(membership.ProposedQuorum!, zxid.Value));
+
     /// <summary>Counts what the leader's own disk has fsynced.</summary>
-    public void AcknowledgeOwn(Zxid persisted) => _acknowledged.Set(me, persisted.Value);
+    public void AcknowledgeOwn(Zxid persisted)
+    {
+        InvariantException.Require(persisted <= history.Persisted, "The leader counted an entry before its own fsync.");
+        _acknowledged.Set(me, persisted.Value);
+    }
 
     /// <summary>Handles the acknowledgement of NEWLEADER, which covers everything that was sent before it.</summary>
     public void AcknowledgeHistory(LearnerProgress learner)

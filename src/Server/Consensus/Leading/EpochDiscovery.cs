@@ -60,6 +60,7 @@ internal sealed class EpochDiscovery(
 
     public void SaveCurrent()
     {
+        InvariantException.Require(_agreement.IsPromised, "An epoch became current before a quorum had accepted it.");
         phase.Enter(LeadingStage.SavingCurrent);
         log.Epochs.Save(log.Epochs.Accepted, Epoch);
     }

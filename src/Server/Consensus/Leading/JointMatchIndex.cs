@@ -19,6 +19,19 @@ internal sealed class JointMatchIndex
     /// <summary>The highest value that a quorum of the committed configuration has reached.</summary>
     public long ReachedByCommitted => _committed.Reached;
 
+    /// <summary>Whether a quorum has reached a value. It counts the voters directly, as a check on <see cref="Reached"/>.</summary>
+    public bool HasReached(Quorum quorum, long mark)
+    {
+        QuorumTally tally = new(quorum);
+        foreach (long voter in quorum.Voters)
+        {
+            if (_marks.TryGetValue(voter, out long reached) && reached >= mark)
+                tally.Add(voter);
+        }
+
+        return tally.IsDecided;
+    }
+
     /// <summary>Sets a server's value, which counts wherever it votes. <see cref="long.MinValue"/> removes the value.</summary>
     public void Set(long sid, long mark)
     {

@@ -240,6 +240,7 @@ internal sealed class LeadingRole : Role
         if (!_synchronizer.HasQuorum)
             return;
 
+        InvariantException.Require(Peer.History.Persisted >= _initialLast, "A leader was established before its history was on disk.");
         _phase.Enter(LeadingStage.Established);
         Peer.History.Commit(_initialLast);
         Context.Note(PeerTraceKind.Established, Me, $"epoch {_master.Epoch}, history up to {_initialLast}");
@@ -407,6 +408,7 @@ internal sealed class LeadingRole : Role
     {
         while (_phase is { IsEstablished: true, HasEnded: false } && _commits.QuorumZxid is var zxid && zxid > Peer.History.Committed)
         {
+            InvariantException.Require(_commits.IsDurable(zxid), "An entry was committed before a quorum had fsynced it.");
             if (zxid != _commits.ReconfigurationZxid)
             {
                 _broadcaster.Commit(zxid, activation: null);
@@ -486,6 +488,7 @@ internal sealed class LeadingRole : Role
 
     private void TransferTo(long successor)
     {
+        InvariantException.Require(Peer.History.Committed == Peer.History.Last, "Leadership was transferred with uncommitted proposals.");
         if (_transfer.NeedsElection)
         {
             StepDown("transferring leadership through an election");
