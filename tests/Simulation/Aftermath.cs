@@ -12,7 +12,7 @@ internal sealed class Aftermath(SimulatedWorld world)
     public void Heal(bool mayLose)
     {
         world.Faults.End(mayLose);
-        world.Rules.Healed(OnTheMoveFrom);
+        world.Rules.Recovery.Healed(OnTheMoveFrom);
         long tick = world.Plan.Tick * 1000L;
         int leaders = world.Rules.Leaders;
 
@@ -23,8 +23,8 @@ internal sealed class Aftermath(SimulatedWorld world)
         // needs initLimit, and an election may wait as long again for a member with a longer log. During a reconfiguration, each election
         // round of five seconds has different candidates.
         long limit = (tick * (world.Plan.SyncLimit + 1 + (2 * RunPlan.InitLimit))) + slowness + (world.Plan.Reconfigures ? 10_000_000 : 0);
-        if (world.Rules.Outage > limit)
-            throw new ViolationException("L1", $"the first commit came {world.Rules.Outage / 1000} ms after the healing, and had {limit / 1000} ms");
+        if (world.Rules.Recovery.Outage > limit)
+            throw new ViolationException("L1", $"the first commit came {world.Rules.Recovery.Outage / 1000} ms after the healing, and had {limit / 1000} ms");
         foreach (SimulatedClient client in world.Clients)
             client.ExpectProgress();
         long patience = (tick * 60) + 10_000_000 + (world.Plan.LinkLatency * 1000L);

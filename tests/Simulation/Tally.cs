@@ -119,10 +119,10 @@ internal sealed class Tally
             Commits += result.World.Commits;
             Leaders += result.World.Rules.Leaders;
             Probes.Add(result.World.Probes);
-            if (result.World.Rules.Outage is { } outage)
+            if (result.World.Rules.Recovery.Outage is { } outage)
                 _outages.Add((outage / 1000.0 / result.World.Plan.Tick, result.Seed));
-            if (result.World.Rules.Searches > _searches.Count)
-                _searches = (result.World.Rules.Searches, result.Seed);
+            if (result.World.Rules.Recovery.Searches > _searches.Count)
+                _searches = (result.World.Rules.Recovery.Searches, result.Seed);
             foreach ((string name, int count) in result.World.Faults.Counts)
                 _faults[name] = _faults.GetValueOrDefault(name) + count;
             if (Runs % 1000 == 0)

@@ -1,5 +1,7 @@
+using System.Text;
 using Coordination.Protocol;
 using Coordination.Simulation.Ensemble;
+using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
@@ -7,8 +9,11 @@ namespace Coordination.Simulation.Clients;
 /// A client that opens one session after another. It connects to any server, sends random requests, reconnects after a connection loss, and
 /// checks every response against the model.
 /// </summary>
-internal sealed partial class SimulatedClient
+internal sealed class SimulatedClient
 {
+    private const int MaxWatches = 8;
+    private const string MembersPath = "/zookeeper/config";
+
     private readonly SimulatedWorld _world;
     private Chance _chance;
     private readonly Queue<Request> _sent = new();
@@ -24,11 +29,29 @@ internal sealed partial class SimulatedClient
     private long _server;
     private int _acts;
     private bool _isStopping;
+    private bool _hasAskedToClose;
+    private bool _isReadOnly;
+
+    // Whether this connection imitates another client that presents the session id with a wrong password.
+    private bool _isStranger;
+
+    // The last connection on which a reconnect handshake got no response.
+    private ClientWire? _unanswered;
+
+    // Whether the session may have moved to another server, or still may: an unanswered handshake can arrive late.
+    private bool _mayBeElsewhere;
+
+    /// <summary>The replica that last held this session as a local session; null if the session was never local.</summary>
+    private object? _localTo;
+
+    private readonly ClientWatches _watches;
+    private int _decisions;
 
     public SimulatedClient(SimulatedWorld world, int number, Chance chance)
     {
         _world = world;
         Number = number;
+        _watches = new ClientWatches(world, number, Self);
         _chance = chance;
         if (chance.Happens(world.Plan.Workload.Readers))
             Weights = WorkloadRates.Only(Deed.Exists, Deed.GetData, Deed.GetChildren, Deed.Sync, Deed.WatchPersistently);
@@ -66,7 +89,7 @@ internal sealed partial class SimulatedClient
     public void Stop() => _isStopping = true;
 
     /// <summary>Whether it has a session on a server and may send requests.</summary>
-    public bool IsServedBy(SimulatedServer server) => _isConnected && _isReady && !_isReadOnly && _wire!.Server == server;
+    public bool IsServedBy(SimulatedServer server) => _isConnected && _watches.AreSet && !_isReadOnly && _wire!.Server == server;
 
     /// <summary>Makes a server its <see cref="Home"/> and leaves any other server.</summary>
     public void MoveTo(long sid)
@@ -177,7 +200,7 @@ internal sealed partial class SimulatedClient
     /// <inheritdoc/>
     public override string ToString() =>
         $"client {Number} of server {_server}, session 0x{Session:x}, {(_wire is null ? "no connection" : _isConnected ? "connected" : "connecting")}, "
-        + $"{_sent.Count} sent, {Progress} answered{(_isReady ? "" : ", watches not set")}";
+        + $"{_sent.Count} sent, {Progress} answered{(_watches.AreSet ? "" : ", watches not set")}";
 
     private long Patience => (_isConnected ? _timeout : _world.Plan.Tick * 10) * 1000L * 2 / 3;
 
@@ -195,7 +218,7 @@ internal sealed partial class SimulatedClient
             return false;
         }
 
-        ClientWire wire = server.Accept(this);
+        ClientWire wire = server.Connections.Accept(this);
         if (!server.IsUp)
             return false;
         _wire = wire;
@@ -283,5 +306,770 @@ internal sealed partial class SimulatedClient
         wire.ToClient.Enqueue(null);
         wire.LastAtClient = Math.Max(wire.LastAtClient + 1, _world.Now + _world.Network.Latency());
         _world.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
+    }
+
+    private void ReceiveHandshake(ReadOnlySpan<byte> frame)
+    {
+        var reader = new JuteReader(frame);
+        ConnectResponse response = ConnectResponse.Read(ref reader);
+        if (_isStranger)
+        {
+            TurnAwayStranger(response);
+            return;
+        }
+
+        ModelSession? known = _world.Model.Session(response.SessionId == 0 ? Session : response.SessionId);
+        if (response.SessionId == 0)
+        {
+            if (Session != 0 && known is { ClosedBy: 0 } && !_hasAskedToClose && !_world.Rules.Sessions.IsClosing(Session) && !HasLeftItsServer(known))
+                throw new ViolationException("N1", $"session 0x{Session:x} is refused, and nobody has closed it");
+            _world.Probes.Hit("session-refused");
+            Forget();
+            Disconnect(tells: false);
+            return;
+        }
+
+        if (Session != 0 && response.SessionId != Session)
+            throw new ViolationException("N4", $"client {Number} came with session 0x{Session:x} and is given 0x{response.SessionId:x}");
+        if (known is null && !_world.Plan.LocalSessions)
+            throw new ViolationException("N1", $"session 0x{response.SessionId:x} was given out before it was committed");
+        if (known is null)
+        {
+            _world.Model.RegisterLocal(response.SessionId);
+            _localTo = _world.Server(_server).Replica;
+        }
+
+        if (Session != 0)
+            _world.Probes.Hit(known is null ? "local-session-reattached" : "session-reattached");
+        Session = response.SessionId;
+        _password = response.Password!;
+        _timeout = response.TimeoutMilliseconds;
+        _isConnected = true;
+        _isReadOnly = response.ReadOnly == true;
+        _watches.Connected();
+        _world.Trace.Add(_world.Now, Self, "is connected", Session, _server, _isReadOnly ? "to read only" : null);
+        if (!_isReadOnly)
+            ProveToBeOperator();
+        if (!_watches.AreSet && !_isReadOnly)
+            Send(new RequestHeader(WellKnownXid.SetWatches, OpCode.SetWatches2), _watches.ToRequest(_seen));
+    }
+
+    /// <summary>
+    /// Checks a disconnect for a moved session. If the client has only reconnected to the same server, the disconnect is wrong and could
+    /// repeat forever. The check does not apply to observer masters, which give several routes to the leader, or to local sessions and
+    /// Apache leaders, which have their own rules.
+    /// </summary>
+    public void TakenForGone(ClientWire wire)
+    {
+        if (wire == _wire && !_mayBeElsewhere && _world.Plan is { ObserverMasters: false, LocalSessions: false, Kinds.Apache: 0 })
+            throw new ViolationException("L4", $"client {Number} is cut off by server {_server}, as if session 0x{Session:x} had gone on elsewhere");
+    }
+
+    private void ComesTo(SimulatedServer server)
+    {
+        _mayBeElsewhere |= _unanswered is { } earlier && (earlier.Server != server || earlier.IsDead || earlier.ToServer.Count > 0);
+        _unanswered = null;
+    }
+
+    private byte[] WrongPassword()
+    {
+        byte[] wrong = [.. _password];
+        wrong[_chance.Below(wrong.Length)] ^= (byte)(1 << _chance.Below(8));
+        return wrong;
+    }
+
+    /// <summary>
+    /// Checks that a handshake with a wrong password is rejected. The session stays valid, and its client reconnects later.
+    /// </summary>
+    private void TurnAwayStranger(in ConnectResponse response)
+    {
+        if (response.SessionId != 0)
+            throw new ViolationException("N4", $"session 0x{Session:x} of client {Number} is given to somebody who does not know its password");
+        _world.Probes.Hit("wrong-password-refused");
+        Disconnect(tells: false);
+    }
+
+    /// <summary>
+    /// Whether the client has lost a local session by connecting to another server or to its restarted server. The session may have just
+    /// been upgraded, but another server need not know that unless the client has seen the upgrade's zxid.
+    /// </summary>
+    private bool HasLeftItsServer(ModelSession known) =>
+        _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_world.Server(_server).Replica, home);
+
+    /// <summary>Sends a request to a read-only server, which serves reads and rejects writes.</summary>
+    private void AskWithoutLeader()
+    {
+        if (_sent.Count > 0 || _isStopping)
+            return;
+        if (_chance.Happens(200))
+            Send(NewRequest(OpCode.SetData, Path(), Value()));
+        else
+            Send(NewRequest(_chance.Of(OpCode.Exists, OpCode.GetData, OpCode.GetChildren2), Path()));
+    }
+
+    /// <summary>
+    /// Checks a read-only server's response. After a restart, its tree may contain uncommitted entries, so reads cannot be checked then.
+    /// The client does not remember the zxids that it sees here.
+    /// </summary>
+    private void ReceiveWithoutLeader(in ReplyHeader header, ref JuteReader reader)
+    {
+        if (header.Xid == WellKnownXid.Ping)
+            return;
+        if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
+            throw new ViolationException("N3", $"client {Number} is answered number {header.Xid} where {request} comes next");
+        if (header.Zxid < _seen)
+            throw new ViolationException("N3", $"client {Number} is told {new Zxid(header.Zxid)} without a leader, after {new Zxid(_seen)}");
+        if (request.IsWrite)
+        {
+            Same(request, header.Error, ErrorCode.NotReadOnly);
+            _world.Probes.Hit("refused-without-leader");
+            return;
+        }
+
+        _world.Probes.Hit("read-without-leader");
+        if (_world.Server(_server).Record.Applied >= 0)
+            CheckRead(request, header, ref reader);
+    }
+
+    private void Ask()
+    {
+        if (_isReadOnly)
+        {
+            AskWithoutLeader();
+            return;
+        }
+
+        if (_sent.Count >= _world.Plan.Workload.Depth || _isStopping || !_watches.AreSet)
+        {
+            Ping();
+            return;
+        }
+
+        AskForWanted();
+
+        // Pipeline a random number of requests.
+        int count = _world.Plan.Workload.Depth > 1 ? 1 + _chance.Below(_world.Plan.Workload.Depth) : 1;
+        for (; count > 0 && _wire is not null && _isConnected && _sent.Count < _world.Plan.Workload.Depth; count--)
+            Decide(Draw());
+    }
+
+    private void Decide(Deed deed)
+    {
+        // Fork the random source, so that the draws for one request do not affect the next.
+        Chance all = _chance;
+        _chance = all.Fork();
+        if (_world.Decisions.Allow(new Decision(Number, ++_decisions, Deeds.Names[(int)deed])))
+            Do(deed);
+        _chance = all;
+    }
+
+    private void Ping()
+    {
+        if (_world.Now - _lastSent < _timeout * 1000L / 3)
+            return;
+        Send(new RequestHeader(WellKnownXid.Ping, OpCode.Ping), default(EmptyRecord));
+    }
+
+    private Deed Draw()
+    {
+        int[] weights = Weights ?? _world.Plan.Workload.Weights;
+        int sum = 0;
+        foreach (int weight in weights)
+            sum += weight;
+        int at = _chance.Below(sum);
+        for (int i = 0; i < weights.Length; i++)
+        {
+            at -= weights[i];
+            if (at < 0)
+                return (Deed)i;
+        }
+
+        return Deed.Create;
+    }
+
+    private void Do(Deed deed)
+    {
+        switch (deed)
+        {
+            case Deed.Create:
+                Write(New(_chance.Happens(500) ? OpCode.Create : OpCode.Create2, CreateMode.Persistent));
+                break;
+            case Deed.CreateSequential:
+                Write(New(OpCode.Create2, _chance.Happens(300) ? CreateMode.EphemeralSequential : CreateMode.PersistentSequential));
+                break;
+            case Deed.CreateEphemeral:
+                Write(New(OpCode.Create, CreateMode.Ephemeral));
+                break;
+            case Deed.CreateContainer:
+                Write(New(OpCode.CreateContainer, CreateMode.Container));
+                break;
+            case Deed.CreateTtl:
+                Write(New(OpCode.CreateTtl, CreateMode.PersistentWithTtl, _chance.Between(1, _world.Plan.Tick * 10)));
+                break;
+            case Deed.SetData:
+                Write(NewRequest(OpCode.SetData, Path(), Value(), version: Version()));
+                break;
+            case Deed.Delete:
+                Write(NewRequest(OpCode.Delete, Path(), version: Version()));
+                break;
+            case Deed.SetAcl:
+                Write(NewRequest(OpCode.SetAcl, Path(), version: Version(), hides: _world.Plan.HidesZnodes && _chance.Happens(500)));
+                break;
+            case Deed.Multi:
+                Write(NewRequest(OpCode.Multi, "/", parts: Parts()));
+                break;
+            case Deed.Exists or Deed.GetData or Deed.GetChildren:
+                Read(deed);
+                break;
+            case Deed.GetAcl:
+                Send(NewRequest(OpCode.GetAcl, Path()));
+                break;
+            case Deed.MultiRead:
+                Send(NewRequest(OpCode.MultiRead, "/", parts: Reads()));
+                break;
+            case Deed.RemoveWatches:
+                RemoveWatches();
+                break;
+            case Deed.ChangeMembers:
+                ChangeMembers();
+                break;
+            case Deed.ReadMembers:
+                Send(NewRequest(OpCode.GetData, MembersPath));
+                break;
+            case Deed.Sync:
+                Sync();
+                break;
+            case Deed.WatchPersistently or Deed.WatchRecursively:
+                AddWatch(deed == Deed.WatchRecursively ? AddWatchMode.PersistentRecursive : AddWatchMode.Persistent);
+                break;
+            case Deed.CloseSession:
+                Write(NewRequest(OpCode.CloseSession, "/"));
+                break;
+            case Deed.Move:
+                _world.Probes.Hit("client-moves");
+                _server = 0;
+                Disconnect(tells: _chance.Happens(500));
+                break;
+            case Deed.ChangeQuota:
+                ChangeQuota();
+                break;
+        }
+    }
+
+    private void Write(Request request)
+    {
+        _world.Model.Register(request);
+        Send(request);
+    }
+
+    private void Read(Deed deed)
+    {
+        OpCode code = deed switch { Deed.Exists => OpCode.Exists, Deed.GetData => OpCode.GetData, _ => OpCode.GetChildren2 };
+        Send(NewRequest(code, Path(), watch: _chance.Happens(300) && _watches.Count < MaxWatches));
+    }
+
+    /// <summary>Sends a <c>sync</c>, and a read after it if the pipeline has room.</summary>
+    public void Sync()
+    {
+        Send(NewRequest(OpCode.Sync, "/"));
+        if (_wire is not null && _sent.Count < _world.Plan.Workload.Depth)
+            Read(_chance.Of(Deed.Exists, Deed.GetData, Deed.GetChildren));
+    }
+
+    private void RemoveWatches()
+    {
+        // Usually pick a watched path.
+        string path = _watches.Count > 0 && _chance.Happens(800) ? _watches.PathAt(_chance.Below(_watches.Count)) : Path();
+        WatcherType type = _chance.Of(WatcherType.Children, WatcherType.Data, WatcherType.Any, WatcherType.Persistent, WatcherType.PersistentRecursive);
+        Send(NewRequest(OpCode.RemoveWatches, path, version: (int)type));
+    }
+
+    private void AddWatch(AddWatchMode mode)
+    {
+        if (_watches.Count < MaxWatches)
+            Send(NewRequest(OpCode.AddWatch, Path(), version: (int)mode));
+    }
+
+    private Request New(OpCode code, CreateMode mode, long ttl = 0) => NewRequest(code, Path(), Value(), mode, ttl: ttl);
+
+    private Request NewRequest(
+        OpCode code, string path, byte[]? data = null, CreateMode mode = default, int version = -1, long ttl = 0, bool watch = false,
+        MultiOperation[]? parts = null, bool hides = false, MemberChange? change = null) => new()
+        {
+            Session = Session,
+            Xid = ++_lastXid,
+            Code = code,
+            Path = path,
+            Data = data,
+            Mode = mode,
+            Version = version,
+            TimeToLive = ttl,
+            Watch = watch,
+            Parts = parts,
+            Hides = hides,
+            Change = change,
+            SentAt = _world.Now,
+            After = _world.Model.LastTold,
+        };
+
+    private MultiOperation[] Parts()
+    {
+        var parts = new MultiOperation[_chance.Between(1, 4)];
+        for (int i = 0; i < parts.Length; i++)
+        {
+            parts[i] = _chance.Below(6) switch
+            {
+                0 => new MultiOperation(OpCode.Create, Path(), Value(), Acl.Open, CreateMode.Persistent),
+                1 => new MultiOperation(OpCode.Create2, Path(), Value(), Acl.Open, CreateMode.EphemeralSequential),
+                2 => new MultiOperation(OpCode.Check, Path(), Version: Version()),
+                3 => new MultiOperation(OpCode.Delete, Path(), Version: Version()),
+                _ => new MultiOperation(OpCode.SetData, Path(), Value(), Version: Version()),
+            };
+        }
+
+        return parts;
+    }
+
+    private MultiOperation[] Reads()
+    {
+        var parts = new MultiOperation[_chance.Between(1, 4)];
+        for (int i = 0; i < parts.Length; i++)
+            parts[i] = new MultiOperation(_chance.Of(OpCode.GetData, OpCode.GetChildren), Path());
+        return parts;
+    }
+
+    private string Path()
+    {
+        int names = _world.Plan.Workload.Names;
+        string path = $"/{(char)('a' + _chance.Below(names))}";
+        while (_chance.Happens(400))
+            path += $"/{(char)('a' + _chance.Below(names))}";
+        return path;
+    }
+
+    private byte[] Value()
+    {
+        byte[] value = new byte[_chance.Happens(_world.Plan.Workload.LargeValues) ? _chance.Below(3000) : 8 + _chance.Below(24)];
+        for (int i = 0; i < value.Length; i += 8)
+            BitConverter.TryWriteBytes(value.AsSpan(i), _chance.Next());
+        return value;
+    }
+
+    private int Version() => _chance.Happens(700) ? -1 : _chance.Below(4);
+
+    private void Send(Request request)
+    {
+        _sent.Enqueue(request);
+        _hasAskedToClose |= request.Code == OpCode.CloseSession;
+        RequestHeader header = new(request.Xid, request.Code);
+        switch (request.Code)
+        {
+            case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer:
+                Send(header, new CreateRequest(request.Path, request.Data, Acl.Open, request.Mode));
+                break;
+            case OpCode.CreateTtl:
+                Send(header, new CreateTtlRequest(request.Path, request.Data, Acl.Open, request.Mode, request.TimeToLive));
+                break;
+            case OpCode.SetData:
+                Send(header, new SetDataRequest(request.Path, request.Data, request.Version));
+                break;
+            case OpCode.Delete:
+                Send(header, new DeleteRequest(request.Path, request.Version));
+                break;
+            case OpCode.SetAcl:
+                Send(header, new SetAclRequest(request.Path, ModelNode.AccessListOf(request.Hides), request.Version));
+                break;
+            case OpCode.Multi or OpCode.MultiRead:
+                Send(header, new MultiRequest(request.Parts!));
+                break;
+            case OpCode.GetAcl:
+                Send(header, new GetAclRequest(request.Path));
+                break;
+            case OpCode.RemoveWatches:
+                Send(header, new RemoveWatchesRequest(request.Path, (WatcherType)request.Version));
+                break;
+            case OpCode.Reconfig:
+                Send(header, ToRequest(request.Change!));
+                break;
+            case OpCode.Exists:
+                Send(header, new ExistsRequest(request.Path, request.Watch));
+                break;
+            case OpCode.GetData:
+                Send(header, new GetDataRequest(request.Path, request.Watch));
+                break;
+            case OpCode.GetChildren2:
+                Send(header, new GetChildren2Request(request.Path, request.Watch));
+                break;
+            case OpCode.AddWatch:
+                Send(header, new AddWatchRequest(request.Path, (AddWatchMode)request.Version));
+                break;
+            case OpCode.Sync:
+                Send(header, new SyncRequest(request.Path));
+                break;
+            default:
+                Send(header, default(EmptyRecord));
+                break;
+        }
+    }
+
+    private void Send<T>(RequestHeader header, T record)
+        where T : IJuteRecord<T>
+    {
+        using FrameBuffer frame = new();
+        var writer = new JuteWriter(frame);
+        header.Write(ref writer);
+        record.Write(ref writer);
+        writer.Flush();
+        Send(frame.WrittenSpan.ToArray());
+    }
+
+    /// <summary>The credentials that permit reconfiguration.</summary>
+    public static ReadOnlySpan<byte> Operator => "operator:secret"u8;
+
+    /// <summary>A reconfiguration that the client requests repeatedly.</summary>
+    public MemberChange? Wanted { get; set; }
+
+    private MemberHistory Members => _world.Rules.Members;
+
+    private void ProveToBeOperator()
+    {
+        if (_world.Plan.Reconfigures)
+            Send(new RequestHeader(WellKnownXid.Auth, OpCode.Auth), new AuthPacket(0, "digest", Operator.ToArray()));
+    }
+
+    private void ChangeMembers()
+    {
+        // The final checks need a stable membership.
+        if (_world.Faults.IsOver || !_world.Plan.Reconfigures)
+            return;
+
+        long expected = _chance.Below(20) switch { 0 => 1, < 6 => Members.Present.Since.Value is not 0 and var known ? known : -1, _ => -1 };
+        Write(NewRequest(OpCode.Reconfig, MembersPath, change: DrawChange() with { Expected = expected }));
+    }
+
+    private void AskForWanted()
+    {
+        if (Wanted is { } change && !_sent.Any(static request => request.Change is not null))
+            Write(NewRequest(OpCode.Reconfig, MembersPath, change: change));
+    }
+
+    private MemberChange DrawChange()
+    {
+        MemberList present = Members.Present;
+        long sid = _chance.Happens(200) && _world.Leader is { } leader ? leader.Sid : 1 + _chance.Below(_world.Servers.Length);
+        QuorumRole role = _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
+        bool isFew = present.Voters.Length < 3 && _chance.Happens(800);
+        switch (_chance.Below(10))
+        {
+            case 0:
+                // Replace the whole member list, with random roles.
+                QuorumRole AnyRole() => isFew || _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
+                var chosen = _world.Servers.Where(_ => isFew || _chance.Happens(700)).Select(server => (server.Sid, AnyRole()));
+                return new MemberChange([.. chosen], [], ReplacesAll: true, -1);
+            case < 5 when !isFew && present.RoleOf(sid) is not null:
+                return new MemberChange([], [sid], ReplacesAll: false, -1);
+            case 5 when !isFew:
+                // Swap one member for another.
+                return new MemberChange([(1 + _chance.Below(_world.Servers.Length), role)], [sid], ReplacesAll: false, -1);
+            default:
+                return new MemberChange([(sid, isFew ? QuorumRole.Participant : role)], [], ReplacesAll: false, -1);
+        }
+    }
+
+    private static ReconfigRequest ToRequest(MemberChange change)
+    {
+        string joining = string.Join(',', change.Joining.Select(
+            static member => $"server.{member.Sid}={SimulatedWorld.MemberOf(member.Sid, member.Role)}"));
+        return change.ReplacesAll
+            ? new ReconfigRequest(null, null, joining, change.Expected)
+            : new ReconfigRequest(joining, string.Join(',', change.Leaving), null, change.Expected);
+    }
+
+    /// <summary>Checks that the returned member list is the one in effect at the response's zxid.</summary>
+    private void CheckMembers(Request request, long zxid, ref JuteReader reader)
+    {
+        string text = Encoding.UTF8.GetString(reader.ReadBuffer() ?? []);
+        MemberList expected = Members.At(zxid);
+        MemberList shown = MemberList.Of(QuorumConfiguration.Parse(text));
+
+        // The first leader assigns a version to the initial member list without a transaction.
+        bool isSame = shown.HasSameMembers(expected) && (shown.Since == expected.Since || (expected.Since == Zxid.Zero && shown.Since.Counter == 0));
+        if (!isSame)
+            throw new ViolationException("D2", $"{request} at {new Zxid(zxid)} is shown {shown}, and the members are {expected}");
+        _world.Probes.Hit("members-shown");
+    }
+
+    /// <summary>
+    /// Changes the quota of a top-level subtree. The limits and usage znodes are created and deleted together, because usage without limits
+    /// is recounted only by servers that start from a snapshot.
+    /// </summary>
+    private void ChangeQuota()
+    {
+        string subtree = $"/{(char)('a' + _chance.Below(_world.Plan.Workload.Names))}";
+        string limits = ModelQuotas.LimitsOf(subtree);
+        string usage = ModelQuotas.UsageOf(subtree);
+        byte[] text = ModelQuotas.ToText(_chance.Between(2, 30), _chance.Between(50, 2000));
+        switch (_chance.Below(10))
+        {
+            case 0 or 1:
+                Write(NewRequest(OpCode.Create, ModelQuotas.Root + subtree));
+                break;
+            case 2 or 3:
+                MultiOperation counted = new(OpCode.Create, usage, "count=0,bytes=0"u8.ToArray(), Acl.Open);
+                Write(NewRequest(OpCode.Multi, "/", parts: [new(OpCode.Create, limits, text, Acl.Open), counted]));
+                break;
+            case 4:
+                Write(NewRequest(OpCode.Multi, "/", parts: [new(OpCode.Delete, usage), new(OpCode.Delete, limits)]));
+                break;
+            case 5:
+                Write(NewRequest(OpCode.SetData, limits, text));
+                break;
+            default:
+                Send(NewRequest(OpCode.GetData, usage));
+                break;
+        }
+    }
+
+    private void Receive(ReadOnlySpan<byte> frame)
+    {
+        if (!_isConnected)
+        {
+            ReceiveHandshake(frame);
+            return;
+        }
+
+        var reader = new JuteReader(frame);
+        ReplyHeader header = ReplyHeader.Read(ref reader);
+        if (header.Xid == WellKnownXid.Notification)
+        {
+            _watches.ReceiveEvent(header.Zxid, WatcherEvent.Read(ref reader), _seen);
+            return;
+        }
+
+        _world.Trace.Add(_world.Now, Self, "is answered", header.Xid, header.Zxid);
+        if (header.Xid == WellKnownXid.Auth)
+        {
+            // As in Apache ZooKeeper, an auth response carries no zxid.
+            if (header.Error != ErrorCode.Ok)
+                throw new ViolationException("N3", $"client {Number} is no operator: {header.Error}");
+            return;
+        }
+
+        if (_isReadOnly)
+        {
+            ReceiveWithoutLeader(header, ref reader);
+            return;
+        }
+
+        if (header.Zxid < _seen)
+            throw new ViolationException("N3", $"client {Number} is told {new Zxid(header.Zxid)} after {new Zxid(_seen)}");
+        _seen = header.Zxid;
+        switch (header.Xid)
+        {
+            case WellKnownXid.Ping:
+                break;
+            case WellKnownXid.SetWatches:
+                _watches.WatchesAreSet(header);
+                break;
+            default:
+                ReceiveAnswer(header, ref reader);
+                break;
+        }
+
+        _watches.CheckWatches(_seen);
+    }
+
+    private void ReceiveAnswer(in ReplyHeader header, ref JuteReader reader)
+    {
+        if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
+            throw new ViolationException("N3", $"client {Number} is answered number {header.Xid} where {request} comes next");
+
+        // A disk-full rejection is not progress, because writes must succeed once space is free. A full tree may stay full.
+        if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _world.Plan.Memory is not null))
+            Progress++;
+        if (header.Zxid < request.MustSee || header.Zxid < _mustSee)
+            throw new ViolationException("rule 5", $"{request} is answered at {new Zxid(header.Zxid)}, behind a sync that had to see {new Zxid(_mustSee)}");
+        if (request.IsWrite)
+            CheckWrite(request, header, ref reader);
+        else
+            CheckRead(request, header, ref reader);
+
+        _world.Model.LastTold = Math.Max(_world.Model.LastTold, header.Zxid);
+        if (request.Code == OpCode.CloseSession)
+        {
+            Forget();
+            Disconnect(tells: true);
+        }
+    }
+
+    private void CheckWrite(Request request, in ReplyHeader header, ref JuteReader reader)
+    {
+        if (request.Zxid == 0)
+        {
+            if (header.Error == ErrorCode.NotReadOnly && _world.Faults.HaveFilledDisk)
+            {
+                request.IsRefused = true;
+                _world.Probes.Hit("refused-where-it-arrived");
+                return;
+            }
+
+            // A closing session's requests are rejected without a transaction. Closing a local session needs no transaction either.
+            if (header.Error is ErrorCode.SessionExpired || (request.Code == OpCode.CloseSession && _world.Model.Session(request.Session) is null))
+                return;
+            throw new ViolationException("D1", $"{request} is answered {header.Error} at {new Zxid(header.Zxid)}, and no transaction was committed");
+        }
+
+        if (header.Zxid != request.Zxid)
+            throw new ViolationException("D1", $"{request} became {new Zxid(request.Zxid)} and is answered as {new Zxid(header.Zxid)}");
+        Outcome expected = request.Outcome;
+        if (request.Parts is not null)
+        {
+            CheckMulti(request, header, ref reader);
+            return;
+        }
+
+        if (header.Error != expected.Error)
+            throw new ViolationException("D1", $"{request} is answered {header.Error}, and came to {expected.Error}");
+        if (header.Error != ErrorCode.Ok)
+            return;
+
+        switch (request.Code)
+        {
+            case OpCode.Create:
+                Same(request, reader.ReadString()!, expected.Path!);
+                break;
+            case OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl:
+                Same(request, reader.ReadString()!, expected.Path!);
+                Same(request, ZnodeStat.Read(ref reader), expected.Stat);
+                break;
+            case OpCode.SetData or OpCode.SetAcl:
+                Same(request, ZnodeStat.Read(ref reader), expected.Stat);
+                break;
+            case OpCode.Reconfig:
+                CheckMembers(request, header.Zxid, ref reader);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private static void CheckMulti(Request request, in ReplyHeader header, ref JuteReader reader)
+    {
+        if (header.Error != ErrorCode.Ok)
+        {
+            Same(request, header.Error, request.Outcome.Error);
+            return;
+        }
+
+        IReadOnlyList<MultiResult> results = MultiResponse.Read(ref reader).Results;
+        Outcome[] expected = request.PartOutcomes!;
+        bool failed = request.Outcome.Error != ErrorCode.Ok;
+        for (int i = 0; i < expected.Length; i++)
+        {
+            Same(request, results[i].Error, expected[i].Error);
+            if (failed || expected[i].Path is null)
+                continue;
+            Same(request, results[i].Path!, expected[i].Path!);
+        }
+    }
+
+    private void CheckRead(Request request, in ReplyHeader header, ref JuteReader reader)
+    {
+        switch (request.Code)
+        {
+            case OpCode.Sync:
+                if (header.Zxid < request.After)
+                    throw new ViolationException("rule 5", $"a sync is answered at {new Zxid(header.Zxid)}, and {new Zxid(request.After)} was known before");
+                _mustSee = request.After;
+                _world.Probes.Hit("sync-answered");
+                return;
+            case OpCode.AddWatch:
+                if (header.Error == ErrorCode.Ok)
+                    _watches.WatchesFromNowOn(request, header.Zxid);
+                return;
+            case OpCode.RemoveWatches:
+                _watches.WatchesAreRemoved(request, header);
+                return;
+            case OpCode.MultiRead:
+                CheckReads(request, header, ref reader);
+                return;
+            case OpCode.GetData when request.Path == MembersPath:
+                Same(request, header.Error, ErrorCode.Ok);
+                CheckMembers(request, header.Zxid, ref reader);
+                return;
+        }
+
+        ModelNode node = _world.Model.Tree.History(request.Path).At(header.Zxid);
+        bool isRefused = node.Exists && node.IsHidden && request.Code != OpCode.GetAcl;
+        Same(request, header.Error, isRefused ? ErrorCode.NoAuth : node.Exists ? ErrorCode.Ok : ErrorCode.NoNode);
+        if (isRefused)
+        {
+            _world.Probes.Hit("read-refused");
+            return;
+        }
+
+        if (request.Watch)
+            _watches.LeavesWatch(request, node.Exists, header.Zxid);
+        if (!node.Exists)
+            return;
+
+        switch (request.Code)
+        {
+            case OpCode.GetData:
+                byte[]? data = reader.ReadBuffer();
+                if (!data.AsSpan().SequenceEqual(node.Data))
+                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} reads data that is not that of the history");
+                break;
+            case OpCode.GetChildren2:
+                string[] children = [.. reader.ReadStrings()!];
+                Array.Sort(children, StringComparer.Ordinal);
+                if (!children.AsSpan().SequenceEqual(node.Children))
+                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)}: {string.Join(' ', children)} for {string.Join(' ', node.Children)}");
+                break;
+            case OpCode.GetAcl:
+                // The admin permission also allows reading the ACL.
+                IReadOnlyList<Acl> expected = ModelNode.AccessListOf(node.IsHidden);
+                if (!reader.ReadAcls()!.SequenceEqual(expected))
+                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} is shown another access list than that of the history");
+                _world.Probes.Hit(node.IsHidden ? "hiding-list-shown" : "open-list-shown");
+                break;
+        }
+
+        Same(request, ZnodeStat.Read(ref reader), node.WireStat);
+    }
+
+    /// <summary>Checks a multi-read: all reads see the same state, and each has its own result.</summary>
+    private void CheckReads(Request request, in ReplyHeader header, ref JuteReader reader)
+    {
+        Same(request, header.Error, ErrorCode.Ok);
+        IReadOnlyList<MultiResult> results = MultiResponse.Read(ref reader).Results;
+        Same(request, results.Count, request.Parts!.Length);
+        for (int i = 0; i < results.Count; i++)
+        {
+            ModelNode node = _world.Model.Tree.History(request.Parts[i].Path).At(header.Zxid);
+            Same(request, results[i].Error, !node.Exists ? ErrorCode.NoNode : node.IsHidden ? ErrorCode.NoAuth : ErrorCode.Ok);
+            if (results[i].Error != ErrorCode.Ok)
+                continue;
+            bool isSame = request.Parts[i].Type == OpCode.GetData
+                ? results[i].Data.AsSpan().SequenceEqual(node.Data) && results[i].Stat == node.WireStat
+                : results[i].Children!.Order(StringComparer.Ordinal).SequenceEqual(node.Children);
+            if (!isSame)
+                throw new ViolationException("D2", $"{request}: part {i} at {new Zxid(header.Zxid)} is not what {request.Parts[i].Path} was");
+        }
+
+        _world.Probes.Hit("multi-read");
+    }
+
+    private static void Same<T>(Request request, T answered, T expected)
+        where T : IEquatable<T>
+    {
+        if (!answered.Equals(expected))
+            throw new ViolationException("D2", $"{request} as {new Zxid(request.Zxid)} is answered {answered}, and the history says {expected}");
+    }
+
+    public static void Same(Request request, ErrorCode answered, ErrorCode expected)
+    {
+        if (answered != expected)
+            throw new ViolationException("D1", $"{request} is answered {answered}, and the history says {expected}");
     }
 }

@@ -117,7 +117,7 @@ internal sealed class Network
         }
 
         foreach (SimulatedServer server in _world.Servers)
-            server.HearLate();
+            server.Connections.HearLate();
     }
 
     /// <summary>Resets the election connections of a server that has started, and notifies both ends of their reachability.</summary>

@@ -1,5 +1,9 @@
+using System.Text;
 using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Server.Configuration;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Peers;
@@ -16,16 +20,33 @@ namespace Coordination.Simulation.Ensemble;
 /// <param name="Survival">The probability that each unsynced change survives.</param>
 internal readonly record struct PowerLoss(int? Operations, double Survival);
 
+/// <summary>A durable copy of a disk, with the matching shadow log.</summary>
+internal sealed record DiskCopy(SimulatedDisk Disk, ShadowLog Shadow);
+
 /// <summary>
 /// One server: the real replica, consensus and storage, hosted as in production but without threads and sockets. Its disk and clock survive
 /// restarts.
 /// </summary>
-internal sealed partial class SimulatedServer : IMemberState
+internal sealed class SimulatedServer : IMemberState
 {
     private const string Data = "/data";
     private const string Log = "/log";
-
     private static readonly Server.Operations.AccessRules Operator = new() { SuperDigest = DigestIdentity.Create(Clients.SimulatedClient.Operator) };
+
+    /// <summary>How long an inline fsync can block the loop before another thread takes over, in microseconds.</summary>
+    private const long LongestInPlace = 2 * LogPipeline.LookInterval * 1000;
+
+    /// <summary>The directory of the logs.</summary>
+    public const string LogFiles = Log + "/version-2";
+
+    /// <summary>The directory of the snapshots.</summary>
+    public const string SnapshotFiles = Data + "/version-2";
+
+    /// <summary>How many sets of files the quarantine folder holds.</summary>
+    public const int QuarantineLimit = 3;
+
+    private const int RecordDelay = 5000;
+    private const string ConfigurationFile = "/conf/zoo.cfg";
 
     private readonly SimulatedWorld _world;
     private readonly double _rate;
@@ -36,6 +57,14 @@ internal sealed partial class SimulatedServer : IMemberState
     private PauseGrace _grace = new();
     private bool _isInTurn;
     private bool _isAnswerDue;
+    private readonly DiskQueue _orders;
+    private PeerEnd? _received;
+    private int _connecting;
+    private bool _isBarred;
+    private SnapshotOnItsWay? _snapshot;
+    private CommitRecord _record;
+    private (Guid Id, HistoryTraits Traits) _synced;
+    private bool _isRecordDue;
 
     public SimulatedServer(SimulatedWorld world, long sid, Chance chance)
     {
@@ -44,11 +73,14 @@ internal sealed partial class SimulatedServer : IMemberState
         _chance = chance;
         _rate = 1 + ((chance.Fraction() - 0.5) * 2 * world.Plan.Drift / 1000);
         _orders = new DiskQueue(this, world, chance.Fork());
+        Connections = new ClientConnections(this, world);
     }
 
     public SimulatedWorld World => _world;
 
     public long Sid { get; }
+
+    public ClientConnections Connections { get; }
 
     public SimulatedDisk Disk { get; private set; } = new();
 
@@ -236,7 +268,7 @@ internal sealed partial class SimulatedServer : IMemberState
             Later(1, AnswerWaiting);
         }
 
-        ResumeWriters();
+        Connections.ResumeWriters();
         _world.Rules.AfterTurn(this);
         SetTimer(replica);
     }
@@ -326,9 +358,7 @@ internal sealed partial class SimulatedServer : IMemberState
         _snapshot = null;
         _isBarred = false;
         _orders.Clear();
-        foreach (Clients.ClientWire wire in _clients)
-            wire.IsOverAtServer = true;
-        _clients.Clear();
+        Connections.Clear();
         Record.Stopped();
     }
 
@@ -390,5 +420,723 @@ internal sealed partial class SimulatedServer : IMemberState
     {
         _isAnswerDue = false;
         Turn(static replica => replica.AnswerWaiting());
+    }
+
+    /// <summary>Completes the disk's running batch. A disk error stops the server.</summary>
+    public void DiskDone(long number)
+    {
+        try
+        {
+            _orders.Done(number);
+        }
+        catch (DiskException failed)
+        {
+            DiskFailed(failed);
+        }
+        catch (StorageException) when (Condition.IsDamaged)
+        {
+            _world.Probes.Hit("stopped-by-damage");
+            _orders.Clear();
+            _world.Faults.Stop(this, isPower: false);
+            Start();
+        }
+    }
+
+    /// <summary>Reports a completed disk job to the replica.</summary>
+    public void DiskDid(DiskJob job)
+    {
+        Replica replica = Begin();
+        ZabPeer peer = replica.Ensemble!;
+        switch (job)
+        {
+            case { Entries: { } entries }:
+                replica.LogPersisted(entries.Entries[^1].Zxid);
+                entries.Bytes.Dispose();
+                break;
+            case { Order.Kind: DiskOrderKind.SaveEpochs }:
+                peer.EpochsSaved(job.Order.AcceptedEpoch, job.Order.CurrentEpoch);
+                break;
+            case { Order.IsAnswered: false }:
+                break;
+            case { Order.Kind: DiskOrderKind.Truncate }:
+                AllowSnapshots();
+                if (job.Rebuilt is { } rebuilt)
+                    Replace(rebuilt);
+                if (job.IsDone)
+                    peer.Truncated(job.Order.Zxid);
+                else
+                    peer.TruncationFailed();
+                break;
+            default:
+                AllowSnapshots();
+                RegainVote();
+                Replace(job.Received!);
+                peer.SnapshotInstalled(job.Order.Zxid);
+                break;
+        }
+
+        End();
+    }
+
+    /// <summary>Replaces the tree. The new tree is not known to be committed yet.</summary>
+    public void Replace(RecoveredState state)
+    {
+        Record.Applied = -1;
+        Replica!.ReplaceState(state);
+    }
+
+    public void BeginSnapshot()
+    {
+        // Never snapshot a tree whose data may be lost: the next start would trust that snapshot.
+        if (_isBarred || HasLostData || Condition.IsStranger || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
+            return;
+
+        TreeSnapshot snapshot = Replica.BeginSnapshot();
+        _snapshot = new SnapshotOnItsWay(snapshot, Store!.Engine.BeginSnapshot(snapshot.Zxid));
+        Later(_world.Plan.SyncLatency, ContinueSnapshot);
+    }
+
+    /// <inheritdoc/>
+    public void BarSnapshots()
+    {
+        _isBarred = true;
+        _snapshot?.Abandon();
+        _snapshot = null;
+    }
+
+    /// <inheritdoc/>
+    public void AllowSnapshots() => _isBarred = false;
+
+    private void ContinueSnapshot()
+    {
+        try
+        {
+            if (_snapshot is not { } snapshot)
+                return;
+            if (snapshot.Continue())
+            {
+                Later(_world.Plan.SyncLatency, ContinueSnapshot);
+                return;
+            }
+
+            _snapshot = null;
+            _world.Probes.Hit("snapshot-written");
+            if (Store!.Engine.Purge().Count > 0)
+                _world.Probes.Hit("files-purged");
+        }
+        catch (DiskException failed)
+        {
+            DiskFailed(failed);
+        }
+    }
+
+    /// <summary>Stops the server after a disk error. The machine reboots too, because its page cache can no longer be trusted.</summary>
+    private void DiskFailed(DiskException failed)
+    {
+        if (!_world.Faults.MayFail(this))
+            throw new ViolationException("disk", $"{this}: {failed.Message}", failed);
+        _world.Probes.Hit("stopped-by-its-disk");
+        _orders.Clear();
+        _world.Faults.Stop(this, isPower: true);
+    }
+
+    /// <summary>Whether the loop may fsync inline: no other input is waiting, and the disk is usually fast.</summary>
+    private bool MaySyncInPlace => _world.Plan.SyncInPlace && Waiting == 0 && _orders.IsQuiet
+        && _world.Plan.SyncLatency * TimeSpan.TicksPerMicrosecond <= LogPipeline.SlowForInPlace;
+
+    private void CarryOut(Replica replica)
+    {
+        ZabOutbox outbox = replica.Ensemble!.Outbox;
+        bool inPlace = outbox.Log.Entries.Count > 0 && outbox.Disk.Count == 0 && MaySyncInPlace;
+        if (outbox.Trace.Exists(static trace => trace.Kind == PeerTraceKind.Established))
+            _world.Rules.Established(this);
+        _world.Rules.Submitted(this, outbox);
+        Submit(outbox);
+        RecordCommits(replica.Ensemble.Guard.Record);
+        foreach (PeerTrace trace in outbox.Trace)
+        {
+            Note(trace.Kind.ToString(), trace.Sid, trace.Detail);
+            if (_world.Faults.IsOver && trace is { Kind: PeerTraceKind.RoleChanged, Sid: -1 })
+                Record.Searches++;
+        }
+
+        foreach (TraceEvent trace in replica.Outbox.Trace)
+            Note(trace.Kind.ToString(), trace.Id, trace.Detail);
+        foreach (PeerLink link in outbox.Dirty)
+            Flush((PeerEnd)link.Owner!);
+        foreach (TransferOrder order in outbox.Transfers)
+            BeginTransfer(order);
+        foreach (NetworkOrder order in outbox.Network)
+            CarryOut(order);
+        Connections.FlushClients(replica);
+        outbox.Clear();
+        replica.Outbox.Clear();
+        if (inPlace)
+            StandStill();
+    }
+
+    /// <summary>Pauses the server during an inline fsync. If the fsync takes too long, the server resumes without it.</summary>
+    private void StandStill()
+    {
+        long limit = _world.Now + LongestInPlace;
+        if (_orders.BusyUntil > limit)
+            _world.Probes.Hit("left-a-hanging-sync");
+        Pause(Math.Min(_orders.BusyUntil, limit));
+    }
+
+    private void Note(string kind, long id, string detail)
+    {
+        _world.Trace.Add(_world.Now, Sid, kind, id, 0, detail);
+        _world.Probes.Hit(kind);
+    }
+
+    private void Submit(ZabOutbox outbox)
+    {
+        int done = 0;
+        foreach (DiskOrder order in outbox.Disk)
+        {
+            SubmitEntries(outbox.Log, done, order.AfterEntries);
+            done = order.AfterEntries;
+            if (order.Kind is DiskOrderKind.Truncate or DiskOrderKind.InstallSnapshot)
+                BarSnapshots();
+            _orders.Submit(new DiskJob
+            {
+                Order = order,
+                MustRebuild = order.Kind == DiskOrderKind.Truncate && order.Zxid < Replica!.LastProcessed,
+                Received = order.Kind == DiskOrderKind.InstallSnapshot ? TakeReceived() : null,
+            });
+        }
+
+        SubmitEntries(outbox.Log, done, outbox.Log.Entries.Count);
+    }
+
+    private void SubmitEntries(LogBatch log, int from, int to)
+    {
+        if (from == to)
+            return;
+
+        LogBatch batch = new();
+        for (int i = from; i < to; i++)
+            batch.Add(log.Entries[i].Zxid, log[i]);
+        _orders.Submit(new DiskJob { Entries = batch });
+    }
+
+    private RecoveredState TakeReceived()
+    {
+        RecoveredState state = _received?.Reception?.TakeState()
+            ?? throw new ViolationException("host", "a snapshot is to be installed that was not received");
+        _received = null;
+        return state;
+    }
+
+    private void BeginTransfer(TransferOrder order)
+    {
+        var end = (PeerEnd)order.Link.Owner!;
+        switch (order.Kind)
+        {
+            case TransferKind.LocateHistory:
+                _world.Probes.Hit("history-looked-for");
+                Later(_world.Plan.SyncLatency, () => Turn(replica => replica.Ensemble!.HistoryLocated(order.Link, Locate(order))));
+                break;
+            case TransferKind.SendHistory or TransferKind.SendSnapshot when !end.IsOver:
+                _world.Probes.Hit(order.Kind.ToString());
+                end.Transfer = order.Kind == TransferKind.SendSnapshot
+                    ? new SnapshotTransfer(this)
+                    : new HistoryPiece(Store!.Engine, order.After, order.UpTo);
+                Later(10, () => Continue(end));
+                break;
+            case TransferKind.DiscardSnapshot:
+                end.Reception = null;
+                if (ReferenceEquals(_received, end))
+                    _received = null;
+                break;
+            default:
+                break;
+        }
+    }
+
+    private Zxid? Locate(in TransferOrder order)
+    {
+        try
+        {
+            return Store!.Locate(order.After, order.UpTo);
+        }
+        catch (StorageException)
+        {
+            return null;
+        }
+    }
+
+    private void Continue(PeerEnd end)
+    {
+        if (end.IsOver || end.Transfer is not { } transfer)
+            return;
+
+        Replica replica = Begin();
+        TransferStep step = transfer.Fill(end.Link.Output, _world.Plan.CutsPieces ? 2000 : 16_000);
+        Send(end);
+        switch (step)
+        {
+            case TransferStep.More:
+                Later(50, () => Continue(end));
+                break;
+            case TransferStep.Waiting:
+                Later(10_000, () => Continue(end));
+                break;
+            case TransferStep.Done:
+                end.Transfer = null;
+                transfer.Tell(replica.Ensemble!, end.Link);
+                transfer.Dispose();
+                break;
+            case TransferStep.Failed when Condition.IsDamaged:
+                _world.Probes.Hit("history-unreadable");
+                End(end);
+                break;
+            default:
+                throw new ViolationException("host", $"{this}: history that was found in the files cannot be read from them");
+        }
+
+        End();
+    }
+
+    /// <summary>The file and the tree of a snapshot that is being written.</summary>
+    private sealed class SnapshotOnItsWay(TreeSnapshot tree, SnapshotFileWriter file)
+    {
+        private const int SliceBytes = 2000;
+
+        /// <returns>Whether more slices remain.</returns>
+        public bool Continue()
+        {
+            using FrameBuffer slice = new();
+            bool more = tree.WriteSlice(slice, SliceBytes);
+            file.Append(slice.WrittenSpan);
+            if (more)
+                return true;
+
+            file.Complete(tree.Zxid, (long)tree.Digest);
+            file.Dispose();
+            return false;
+        }
+
+        public void Abandon()
+        {
+            file.Dispose();
+            tree.Abandon();
+        }
+    }
+
+    /// <summary>Whether a snapshot is partly received.</summary>
+    public bool IsTakingSnapshot => _received is { Reception.HasAll: false };
+
+    /// <summary>Accepts a learner's connection.</summary>
+    public void Accept(PeerEnd end)
+    {
+        end.IsOpen = true;
+        Turn(replica => replica.Ensemble!.LearnerArrived(end.Link));
+    }
+
+    /// <summary>Reports that the connection to the leader is established.</summary>
+    public void Reach(PeerEnd end)
+    {
+        end.IsOpen = true;
+        Turn(replica => replica.Ensemble!.LeaderReached(end.Link));
+    }
+
+    /// <summary>Handles bytes from a peer, or the end of the stream.</summary>
+    public void Arrived(PeerEnd end, Piece piece)
+    {
+        if (piece.Bytes is not { } bytes)
+        {
+            Lose(end);
+            return;
+        }
+
+        ReportUnsent(end.Other);
+        bytes.CopyTo(end.Received.GetSpan(bytes.Length));
+        end.Received.Advance(bytes.Length);
+        Replica replica = Begin();
+        TakeAll(end, replica.Ensemble!);
+        End();
+    }
+
+    /// <summary>Reports a lost connection to the replica.</summary>
+    public void Lose(PeerEnd end)
+    {
+        if (end.IsOver)
+            return;
+        Forget(end);
+        Turn(replica => replica.Ensemble!.Lost(end.Link));
+    }
+
+    /// <summary>Processes complete packets and snapshot bytes until the link closes.</summary>
+    private void TakeAll(PeerEnd end, ZabPeer peer)
+    {
+        ReadOnlySpan<byte> rest = end.Received.WrittenSpan;
+        while (!end.IsOver && end.Link.Close == LinkCloseReason.None && !rest.IsEmpty)
+        {
+            if (end.Reception is { HasAll: false } reception)
+            {
+                rest = rest[reception.Take(rest)..];
+                reception.ProgressAt = _world.Now;
+                if (reception.HasAll)
+                    Later(1 + _chance.Below(_world.Plan.SyncLatency), () => Load(end, reception));
+                continue;
+            }
+
+            if (!QuorumPacketReader.TryRead(rest, QuorumPacket.DefaultMaxData, out QuorumPacketView packet))
+                break;
+
+            _world.Rules.Packets.PacketReceived(this, packet);
+            if (packet.Type != QuorumPacketType.Ping)
+                PacketReceived?.Invoke(packet.Type, packet.Zxid);
+            peer.Receive(end.Link, packet);
+            if (packet.Type == QuorumPacketType.Snapshot && peer.Outbox.Transfers.Exists(
+                order => order.Kind == TransferKind.LoadSnapshot && ReferenceEquals(order.Link, end.Link)))
+            {
+                _received = end;
+                end.Reception = new SnapshotReception(packet.Zxid) { ProgressAt = _world.Now };
+                Watch(end, end.Reception);
+            }
+
+            rest = rest[packet.Length..];
+        }
+
+        // Move the unprocessed bytes to the start of the buffer.
+        byte[] kept = rest.ToArray();
+        end.Received.Clear();
+        kept.CopyTo(end.Received.GetSpan(Math.Max(1, kept.Length)));
+        end.Received.Advance(kept.Length);
+    }
+
+    /// <summary>Closes the connection if the snapshot transfer stalls.</summary>
+    private void Watch(PeerEnd end, SnapshotReception reception)
+    {
+        long limit = _world.Plan.Tick * 10_000L;
+        Later(limit, () =>
+        {
+            if (end.IsOver || reception.HasAll || !ReferenceEquals(end.Reception, reception))
+                return;
+            if (_world.Now - reception.ProgressAt < limit)
+            {
+                Watch(end, reception);
+                return;
+            }
+
+            _world.Probes.Hit("snapshot-stopped-coming");
+            End(end);
+        });
+    }
+
+    private void Load(PeerEnd end, SnapshotReception reception)
+    {
+        if (end.IsOver || end.Link.Close != LinkCloseReason.None || !ReferenceEquals(end.Reception, reception))
+            return;
+        reception.Load();
+        Turn(replica => replica.Ensemble!.SnapshotLoaded(end.Link, reception.Identity));
+    }
+
+    private void Flush(PeerEnd end)
+    {
+        Send(end);
+        if (end.Link is { Close: LinkCloseReason.TooSlow, Unsent: > 0 } && !end.IsOver)
+            _world.Probes.Hit("slow-learner-dropped");
+        if (end.Link.Close != LinkCloseReason.None)
+            End(end);
+    }
+
+    private void Send(PeerEnd end)
+    {
+        FrameBuffer output = end.Link.Output;
+        if (output.Length > 0 && !end.IsOver)
+        {
+            if (end.Transfer is null)
+                _world.Rules.Packets.PacketsSent(this, end);
+            else
+                _world.Rules.Packets.TransferSent(this, end);
+            _world.Network.Send(end.Other, output.WrittenSpan);
+            if (end.Transfer is not null)
+                end.Other.TransferArrivesAt = end.Other.LastArrival;
+            ReportUnsent(end);
+        }
+
+        output.Clear();
+    }
+
+    /// <summary>
+    /// With a memory budget, bytes count as unsent until they arrive, as with a tiny socket buffer. Transfers do not count, because the real
+    /// host produces them only as fast as the socket takes them.
+    /// </summary>
+    private void ReportUnsent(PeerEnd sender)
+    {
+        PeerEnd receiver = sender.Other;
+        if (_world.Plan.Memory is not null && !sender.IsOver)
+            sender.Link.Unsent = receiver.Incoming.Sum(piece => piece.ArrivesAt > receiver.TransferArrivesAt ? piece.Bytes?.Length ?? 0 : 0);
+    }
+
+    /// <summary>Closes this end. The core is notified in a later iteration, because one may be running now.</summary>
+    private void End(PeerEnd end)
+    {
+        if (end.IsOver)
+            return;
+        Forget(end);
+        _world.Network.SendEnd(end.Other);
+        Later(1, () => Turn(replica => replica.Ensemble!.Lost(end.Link)));
+    }
+
+    private void Forget(PeerEnd end)
+    {
+        end.IsOver = true;
+        end.Transfer?.Dispose();
+        end.Transfer = null;
+        end.Link.Output.Clear();
+        if (end.Reception is { HasAll: false })
+            end.Reception = null;
+    }
+
+    private void CarryOut(in NetworkOrder order)
+    {
+        if (order.Kind == NetworkOrderKind.Notify)
+        {
+            _world.Rules.Packets.VoteSent(this, order.Notification);
+            _world.Network.Notify(this, order.Sid, order.Notification);
+            return;
+        }
+
+        TryConnect(order.Sid, ++_connecting, 0, order.Kind == NetworkOrderKind.ConnectAsObserver);
+    }
+
+    /// <summary>Whether the committed or the latest configuration has a server's address.</summary>
+    private bool Knows(long sid)
+    {
+        Membership membership = Replica!.Ensemble!.Membership;
+        return membership.LastSeen.Find(sid) is not null || membership.Committed.Find(sid) is not null;
+    }
+
+    private void TryConnect(long sid, int attempt, int tries, bool asObserver)
+    {
+        const int Tries = 4;
+        Later(2 * _world.Network.Latency(), () =>
+        {
+            if (attempt != _connecting)
+                return;
+
+            SimulatedServer leader = _world.Server(sid);
+            if (leader.IsUp && _world.Network.ReachesQuorumPort(Sid, sid) && Knows(sid))
+                _world.Network.Connect(this, leader, asObserver);
+            else if (tries < Tries)
+                Later(_world.Plan.Tick * 200L, () => TryConnect(sid, attempt, tries + 1, asObserver));
+            else
+                Turn(replica => replica.Ensemble!.LeaderUnreachable(sid));
+        });
+    }
+
+    /// <summary>The directories of the snapshots and logs that are in use.</summary>
+    public static string[] DataDirectories => [SnapshotFiles, LogFiles];
+
+    /// <summary>The directories of the quarantine folder.</summary>
+    public static IEnumerable<string> QuarantineDirectories =>
+        from slot in Enumerable.Range(1, QuarantineLimit)
+        from root in (string[])[Data, Log]
+        select $"{root}/{Quarantine.Name}/{slot}/version-2";
+
+    /// <summary>The faults that were injected into its data.</summary>
+    public DiskCondition Condition { get; private set; } = new();
+
+    /// <summary>Whether its data is lost or set aside, and no leader has given it a history since. Then it has no vote.</summary>
+    public bool HasLostData => Condition.IsWiped || Condition.IsSetAside;
+
+    /// <summary>Whether it knows the identity of its ensemble, also after a power loss.</summary>
+    public bool KnowsIdentity => Store?.Commits.TryRead() is { } record && record.Id != Guid.Empty;
+
+    /// <summary>Whether the quarantine folder has space for another set of files.</summary>
+    public bool HasQuarantineRoom => new Quarantine(Disk, StorageOptions).Room > 0;
+
+    /// <summary>Copies the disk. No write may be in flight.</summary>
+    public DiskCopy CopyDisk()
+    {
+        _world.Probes.Hit("disk-copied");
+        return new DiskCopy(Disk.Copy(), Shadow.Copy());
+    }
+
+    /// <summary>Gives the stopped server an empty disk.</summary>
+    public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = true });
+
+    /// <summary>Gives the stopped server an empty disk with which it may vote, as the file <c>initialize</c> does.</summary>
+    public void Initialize() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition());
+
+    /// <summary>Restores the stopped server's disk from a copy.</summary>
+    public void SetBack(DiskCopy copy) => Exchange("disk-set-back", copy, new DiskCondition());
+
+    /// <summary>Gives the stopped server a disk with committed transactions that its ensemble lacks.</summary>
+    public void BecomeStranger(DiskCopy copy) => Exchange("disk-foreign", copy, new DiskCondition { IsStranger = true });
+
+    /// <summary>Empties the stopped server's quarantine folder, as an operator would.</summary>
+    public void EmptyQuarantine()
+    {
+        foreach (string directory in QuarantineDirectories)
+        {
+            foreach (DiskEntry entry in Disk.List(directory))
+                Disk.Delete($"{directory}/{entry.Name}");
+            Disk.SyncDirectory(directory);
+        }
+
+        Condition.Quarantined.Clear();
+    }
+
+    /// <summary>Accepts the loss of the stopped server's data, as an operator would.</summary>
+    public void AcceptDataLoss() => Disk.Put($"{Data}/{Salvage.PermissionName}", []);
+
+    private void Exchange(string probe, DiskCopy copy, DiskCondition condition)
+    {
+        _world.Probes.Hit(probe);
+        (Disk, Shadow, Condition) = (copy.Disk, copy.Shadow, condition);
+        _world.Trace.Add(_world.Now, Sid, "has another disk", Shadow.DurableCount);
+        _world.Rules.DiskExchanged(this);
+    }
+
+    private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
+    {
+        // A discarded history no longer makes the member foreign. Its files must still reach the quarantine folder.
+        if (hasAcceptedLoss && Condition.IsStranger)
+            (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsDoubted = true });
+        _world.Rules.StartedWithoutFiles(this, reason);
+    }
+
+    private void RegainVote()
+    {
+        if (!Condition.IsWiped)
+            return;
+        Condition.IsWiped = false;
+        _world.Probes.Hit("vote-regained");
+    }
+
+    /// <summary>Writes the commit record a moment after it changes, as the real host does on a timer thread.</summary>
+    private void RecordCommits(CommitRecord record)
+    {
+        if (!IsCurrent || record == _record)
+            return;
+        _record = record;
+        if (!_isRecordDue)
+            Later(RecordDelay, WriteRecord);
+        _isRecordDue = true;
+    }
+
+    private void WriteRecord()
+    {
+        _isRecordDue = false;
+        try
+        {
+            Store!.Commits.Write(_record, sync: (_record.Id, _record.Traits) != _synced);
+            _synced = (_record.Id, _record.Traits);
+        }
+        catch (DiskSyncException failed)
+        {
+            // The real host continues here. The simulated disk fails only one fsync, so the log would never see the failure.
+            DiskFailed(failed);
+        }
+        catch (DiskException)
+        {
+            _world.Probes.Hit("commit-record-torn");
+        }
+    }
+
+    /// <summary>The store for configurations; null if reconfiguration is disabled.</summary>
+    public IConfigurationStore? Configurations { get; private set; }
+
+    // The role that an operator writes into the configuration of a non-member.
+    private QuorumRole RoleOfStranger => _world.Plan.Script is not null || _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
+
+    private ZabStart StartFrom(RecoveredMember member)
+    {
+        if (!_world.Plan.Reconfigures)
+            return Store!.StartOf(member, _world.Configuration, null);
+
+        DynamicConfigurationFiles files = new(Disk, ConfigurationFile);
+        QuorumConfiguration? next = files.ReadNext();
+        QuorumConfiguration members = ReadMembers(files) is { } known && IsToGoBy(known, next) ? known : WriteMembers();
+
+        // Servers with odd ids act as embedded servers, which prefer the membership in their data if it is newer.
+        string? file = Sid % 2 == 0 ? ConfigurationFile : null;
+        EnsembleOptions options = new()
+        {
+            Own = ConfigurationFiles.FindOwn(members, next, Sid),
+            Members = members,
+            Proposed = next,
+            Replaced = next is null ? null : files.ReadReplacedBy(next),
+            ConfigurationFile = file,
+        };
+        Configurations = new ConfigurationFiles(files, Sid);
+        QuorumConfiguration? proposed = ConfigurationFiles.ProposedOf(options, member.State);
+        return Store!.StartOf(member, ConfigurationFiles.CommittedOf(options, proposed), proposed);
+    }
+
+    // A joining server can start with its existing files, but half of the operators add it to the member list anyway.
+    private bool IsToGoBy(QuorumConfiguration known, QuorumConfiguration? next) =>
+        known.Find(Sid) is not null || (ConfigurationFiles.FindOwn(known, next, Sid) is not null && _chance.Happens(500));
+
+    private string DescribeMembers()
+    {
+        if (!_world.Plan.Reconfigures)
+            return "";
+        Membership known = Replica!.Ensemble!.Membership;
+        return $", members {MemberList.Of(known.Committed)}{(known.Proposed is { } next ? $", next {MemberList.Of(next)}" : "")}";
+    }
+
+    /// <summary>Reads the member list as the real server does, without the warnings.</summary>
+    private QuorumConfiguration? ReadMembers(DynamicConfigurationFiles files)
+    {
+        if (SmallFile.TryRead(Disk, ConfigurationFile) is not { } text)
+            return null;
+
+        IReadOnlyList<PropertyEntry> entries = JavaProperties.Parse(text);
+        return entries.LastOrDefault(static entry => entry.Key == DynamicConfigurationFiles.Key) is { Value: { } path }
+            ? files.ReadCommitted(path)
+            : QuorumConfiguration.Parse(entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
+    }
+
+    /// <summary>Configures a new or removed server as the manual instructs: with the current members and the server itself.</summary>
+    private QuorumConfiguration WriteMembers()
+    {
+        MemberList present = _world.Rules.Members.Present;
+        List<QuorumMember> members = [.. present.Roles.Where(member => member.Key != Sid).Select(static member => SimulatedWorld.MemberOf(member.Key, member.Value))];
+        if (present.RoleOf(Sid) is null)
+            _world.Probes.Hit("stranger-started");
+        members.Add(SimulatedWorld.MemberOf(Sid, present.RoleOf(Sid) ?? RoleOfStranger));
+        QuorumConfiguration written = new(members, 0);
+        Disk.CreateDirectory(Path.GetDirectoryName(ConfigurationFile)!);
+        Disk.Put(ConfigurationFile, Encoding.UTF8.GetBytes(written.ToFileText(withVersion: false) + "\n"));
+        return written;
+    }
+
+    /// <summary>Called before the outboxes of a loop iteration are carried out.</summary>
+    public Action<Replica>? TurnCompleted { get; set; }
+
+    /// <summary>Called for each quorum packet except pings.</summary>
+    public Action<QuorumPacketType, Zxid>? PacketReceived { get; set; }
+
+    public DiskQueue Orders => _orders;
+
+    /// <summary>The committed and the proposed member list, as they are on disk.</summary>
+    public (QuorumConfiguration? Committed, QuorumConfiguration? Proposed) ReadConfigurations()
+    {
+        DynamicConfigurationFiles files = new(Disk, ConfigurationFile);
+        return (ReadMembers(files), files.ReadNext());
+    }
+
+    /// <summary>Writes an entry to the log before the first start, as if an earlier server had left it there.</summary>
+    public void Preload(Zxid zxid, byte[] entry)
+    {
+        LogBatch batch = new();
+        batch.Add(zxid, entry);
+        using (MemberStore store = Open())
+        {
+            store.Recover(_world.Plan.HistoryBytes);
+            store.SaveEpochs(zxid.Epoch, zxid.Epoch);
+            store.AppendAndFlush(batch);
+        }
+
+        Shadow.Add(new ShadowEntry(zxid, ShadowLog.HashOf(entry)));
+        Shadow.Persist(zxid);
+        _world.Rules.Proposals.Preload(zxid, entry);
     }
 }

@@ -168,7 +168,7 @@ internal sealed class SimulatedWorld
                 Network.Arrive((ElectionPair)what.Target!);
                 break;
             case EventKind.ServerArrival:
-                what.Server!.Arrived((ClientWire)what.Target!);
+                what.Server!.Connections.Arrived((ClientWire)what.Target!);
                 break;
             case EventKind.ClientArrival:
                 ((ClientWire)what.Target!).Client.Arrived((ClientWire)what.Target!);

@@ -129,7 +129,7 @@ internal sealed class CommittedSequence(SimulatedWorld world)
         bool isDigestKnown = !Array.Exists(world.Servers, static other => other.Condition.HasDiverged);
         _entries.Add(new CommittedEntry(entry.Zxid, entry.Hash, isDigestKnown ? transaction.Digest : null));
         world.Commits++;
-        world.Rules.Committed(entry.Zxid);
+        world.Rules.Recovery.Committed(entry.Zxid);
         if (world.Plan.Script is null)
             world.Model.Apply(transaction);
         world.Model.Tree.Quotas?.Follow(entry.Zxid.Value);

@@ -162,7 +162,7 @@ internal sealed class Model(SimulatedWorld world)
         else if (session.ClosedBy == 0)
         {
             world.Probes.Hit("session-expired");
-            world.Rules.Expired(header.Zxid, header.SessionId, session);
+            world.Rules.Sessions.Expired(header.Zxid, header.SessionId, session);
         }
 
         string[] owned = Tree.EphemeralsOf(header.SessionId);

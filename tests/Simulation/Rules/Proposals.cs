@@ -54,7 +54,7 @@ internal sealed class Proposals
         int xid = reader.ReadInt32();
         if (type == (int)OpCode.Reconfig)
             server.World.Rules.Members.Proposed(zxid, bytes);
-        server.World.Rules.Proposed(server, zxid, (session, xid), isClose: type == (int)OpCode.CloseSession);
+        server.World.Rules.Sessions.Proposed(server, zxid, (session, xid), isClose: type == (int)OpCode.CloseSession);
     }
 
     /// <summary>

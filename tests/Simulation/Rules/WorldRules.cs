@@ -10,12 +10,17 @@ namespace Coordination.Simulation.Rules;
 /// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/simulation.md lists the
 /// invariants by name.
 /// </summary>
-internal sealed partial class WorldRules(SimulatedWorld world)
+internal sealed class WorldRules(SimulatedWorld world)
 {
     private readonly Dictionary<int, long> _leaders = [];
-    private readonly HashSet<(long Sid, int Epoch)> _promises = [];
 
     public Proposals Proposals { get; } = new();
+
+    public PacketRules Packets { get; } = new(world);
+
+    public SessionRules Sessions { get; } = new(world);
+
+    public RecoveryMeter Recovery { get; } = new(world);
 
     public MemberHistory Members { get; } = new(world);
 
@@ -62,7 +67,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
     /// <summary>Forgets a server's promises because its disk was replaced.</summary>
     public void DiskExchanged(SimulatedServer server)
     {
-        _promises.RemoveWhere(promise => promise.Sid == server.Sid);
+        Packets.ForgetPromises(server.Sid);
         ServerRecord record = server.Record;
         record.Promised = 0;
         record.AcceptedEpoch = Math.Max(0, server.DurableEpoch(EpochFiles.AcceptedName));
@@ -161,7 +166,7 @@ internal sealed partial class WorldRules(SimulatedWorld world)
         server.Record.LedEpoch = epoch;
         server.Record.LeadsSince = world.Now;
         world.Trace.Add(world.Now, server.Sid, "established", epoch);
-        EndOutage();
+        Recovery.EndOutage();
         if (!_leaders.TryAdd(epoch, server.Sid))
             throw new ViolationException("Z1", $"{server}: epoch {epoch} had leader {_leaders[epoch]}");
         if (server.DurableEpoch(EpochFiles.CurrentName) != epoch)

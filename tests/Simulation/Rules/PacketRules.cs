@@ -6,10 +6,13 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <content>Checks the packets between servers.</content>
-internal sealed partial class WorldRules
+/// <summary>Checks the packets and votes that servers send against their disks.</summary>
+internal sealed class PacketRules(SimulatedWorld world)
 {
     private readonly HashSet<(long Sid, Zxid Last, long Epoch)> _candidacies = [];
+    private readonly HashSet<(long Sid, int Epoch)> _promises = [];
+
+    public void ForgetPromises(long sid) => _promises.RemoveWhere(promise => promise.Sid == sid);
 
     /// <summary>
     /// Checks that a candidate's vote matches its disk. Only the first vote is checked: other servers repeat it, and the candidate may
@@ -183,7 +186,7 @@ internal sealed partial class WorldRules
     private void MustBeOnQuorum(SimulatedServer server, SentPackets said, Zxid zxid)
     {
         int index = server.Shadow.CountUpTo(zxid) - 1;
-        if (index >= 0 && !Members.IsCommittable(server, server.Shadow.Entries[index], said.Epoch))
+        if (index >= 0 && !world.Rules.Members.IsCommittable(server, server.Shadow.Entries[index], said.Epoch))
             throw new ViolationException("Z5", $"{server}: {zxid} is committed and on no quorum of disks: {world.Describe()}");
     }
 }

@@ -3,8 +3,8 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <content>Checks that sessions do not expire early.</content>
-internal sealed partial class WorldRules
+/// <summary>Checks that sessions do not expire early.</summary>
+internal sealed class SessionRules(SimulatedWorld world)
 {
     private readonly Dictionary<long, (int Epoch, long At)> _touched = [];
     private readonly Dictionary<long, long> _silences = [];

@@ -5,8 +5,8 @@ using Coordination.Simulation.Clients;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <content>Client connections.</content>
-internal sealed partial class SimulatedServer
+/// <summary>A simulated server's client connections.</summary>
+internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld world)
 {
     // A client that does not read is disconnected when its unsent output exceeds this many bytes.
     private const int MostUnread = 1000;
@@ -20,20 +20,20 @@ internal sealed partial class SimulatedServer
     private long _lastClient;
     private bool _slowsWriters;
 
-    private bool HasTooMuchInFlight => Replica!.BytesInFlight >= _world.Plan.Memory?.InFlightBytes;
+    private bool HasTooMuchInFlight => server.Replica!.BytesInFlight >= world.Plan.Memory?.InFlightBytes;
 
     public ClientWire Accept(SimulatedClient client)
     {
-        ClientWire wire = new(client, this, new ClientLink(++_lastClient, Somewhere));
+        ClientWire wire = new(client, server, new ClientLink(++_lastClient, Somewhere));
         _clients.Add(wire);
-        Turn(replica => replica.Accept(wire.Link));
+        server.Turn(replica => replica.Accept(wire.Link));
         return wire;
     }
 
     /// <summary>Handles a client's frame or the end of its stream.</summary>
     public void Arrived(ClientWire wire)
     {
-        if (!wire.ToServer.TryDequeue(out byte[]? frame) || wire.IsOverAtServer || !IsUp)
+        if (!wire.ToServer.TryDequeue(out byte[]? frame) || wire.IsOverAtServer || !server.IsUp)
             return;
 
         // The end of the stream is queued after the frames, so the server sees it only after reading them.
@@ -48,18 +48,26 @@ internal sealed partial class SimulatedServer
             wire.Client.SendLate(wire);
     }
 
+    /// <summary>Drops all connections, because the server has stopped.</summary>
+    public void Clear()
+    {
+        foreach (ClientWire wire in _clients)
+            wire.IsOverAtServer = true;
+        _clients.Clear();
+    }
+
     /// <summary>Passes queued frames to the replica until it applies backpressure.</summary>
     private void PumpClients()
     {
-        while (IsUp && _clients.Exists(CanTake))
+        while (server.IsUp && _clients.Exists(CanTake))
         {
-            if (PausedUntil > _world.Now)
+            if (server.PausedUntil > world.Now)
             {
-                Later(1, PumpClients);
+                server.Later(1, PumpClients);
                 return;
             }
 
-            Replica replica = Begin();
+            Replica replica = server.Begin();
             for (int i = 0; i < _clients.Count; i++)
             {
                 ClientWire wire = _clients[i];
@@ -68,7 +76,7 @@ internal sealed partial class SimulatedServer
             }
 
             _clients.RemoveAll(static wire => wire.IsOverAtServer);
-            End();
+            server.End();
         }
     }
 
@@ -88,18 +96,18 @@ internal sealed partial class SimulatedServer
         wire.Pipe.Count > 0 && !wire.IsOverAtServer && wire.Link is { AwaitsSession: false, IsHeld: false, Close: CloseReason.None }
         && (!HasTooMuchInFlight || (wire.Link.Outstanding == 0 && wire.Pipe.Peek() is not { Length: > SmallRequest }));
 
-    private void ResumeWriters()
+    public void ResumeWriters()
     {
         if (_slowsWriters && !HasTooMuchInFlight)
         {
-            _world.Probes.Hit("writer-slowed");
-            Later(1, PumpClients);
+            world.Probes.Hit("writer-slowed");
+            server.Later(1, PumpClients);
         }
 
         _slowsWriters = HasTooMuchInFlight;
     }
 
-    private void FlushClients(Replica replica)
+    public void FlushClients(Replica replica)
     {
         List<ClientLink> dirty = replica.Outbox.Dirty;
         bool mayTake = false;
@@ -113,7 +121,7 @@ internal sealed partial class SimulatedServer
 
             ClientWire wire = _clients[at];
             mayTake |= wire.Pipe.Count > 0;
-            bool isUnread = link is { Close: CloseReason.None, Output.Length: > 0 } && wire.Client.ReadsFrom > _world.Now;
+            bool isUnread = link is { Close: CloseReason.None, Output.Length: > 0 } && wire.Client.ReadsFrom > world.Now;
             if (isUnread && link.Output.Length <= MostUnread)
             {
                 SendWhenRead(wire);
@@ -121,14 +129,14 @@ internal sealed partial class SimulatedServer
             }
 
             if (isUnread)
-                _world.Probes.Hit("scenario-slow-reader-cut");
+                world.Probes.Hit("scenario-slow-reader-cut");
             else if (link.Output.Length > 0)
                 Send(wire, link.Output.WrittenSpan.ToArray());
             link.Output.Clear();
             if (link.Close == CloseReason.None && !isUnread)
                 continue;
 
-            _world.Trace.Add(_world.Now, Sid, "closes client", link.SessionId, 0, link.Close.ToString());
+            world.Trace.Add(world.Now, server.Sid, "closes client", link.SessionId, 0, link.Close.ToString());
             if (link.Close == CloseReason.SessionMovedAway)
                 wire.Client.TakenForGone(wire);
             wire.IsOverAtServer = true;
@@ -139,7 +147,7 @@ internal sealed partial class SimulatedServer
 
         dirty.Clear();
         if (mayTake)
-            Later(1, PumpClients);
+            server.Later(1, PumpClients);
     }
 
     /// <summary>Holds the output until the client reads again, as a full socket buffer would.</summary>
@@ -149,11 +157,11 @@ internal sealed partial class SimulatedServer
             return;
 
         wire.IsStuck = true;
-        Later(wire.Client.ReadsFrom - _world.Now, () =>
+        server.Later(wire.Client.ReadsFrom - world.Now, () =>
         {
             wire.IsStuck = false;
-            _world.Probes.Hit("scenario-slow-reader-served");
-            Turn(replica => replica.Outbox.MarkDirty(wire.Link));
+            world.Probes.Hit("scenario-slow-reader-served");
+            server.Turn(replica => replica.Outbox.MarkDirty(wire.Link));
         });
     }
 
@@ -162,7 +170,7 @@ internal sealed partial class SimulatedServer
         if (wire.IsDead || wire.IsOverAtClient)
             return;
         wire.ToClient.Enqueue(bytes);
-        wire.LastAtClient = Math.Max(wire.LastAtClient + 1, _world.Now + _world.Network.Latency());
-        _world.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
+        wire.LastAtClient = Math.Max(wire.LastAtClient + 1, world.Now + world.Network.Latency());
+        world.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
     }
 }

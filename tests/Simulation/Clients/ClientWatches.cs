@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Simulation.Ensemble;
 using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
@@ -46,16 +47,27 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
         || (Kind == WatchKind.Recursive && other.Length > Path.Length && other[Path.Length] == '/' && other.StartsWith(Path, StringComparison.Ordinal));
 }
 
-/// <content>Checks watches. Across reconnects, a watch fires once or for every change, before any response that shows the change.</content>
-internal sealed partial class SimulatedClient
+/// <summary>Checks a client's watches. Across reconnects, each fires once or for every change, before any response that shows it.</summary>
+internal sealed class ClientWatches(SimulatedWorld world, int number, long traceId)
 {
-    private const int MaxWatches = 8;
-
     private readonly List<ClientWatch> _watches = [];
     private readonly HashSet<(long Zxid, string Path, NodeChange Change)> _told = [];
+    private readonly List<(ClientWatch Watch, NodeChange Change)> _missed = [];
     private long _lastEvent;
+    private long _askedFrom;
 
-    private void LeavesWatch(Request request, bool exists, long zxid)
+    public int Count => _watches.Count;
+
+    /// <summary>Whether the current server has all watches.</summary>
+    public bool AreSet { get; private set; }
+
+    public string PathAt(int index) => _watches[index].Path;
+
+    public void Clear() => _watches.Clear();
+
+    public void Connected() => (AreSet, _lastEvent) = (_watches.Count == 0, 0);
+
+    public void LeavesWatch(Request request, bool exists, long zxid)
     {
         if (!exists && request.Code != OpCode.Exists)
             return;
@@ -68,23 +80,15 @@ internal sealed partial class SimulatedClient
             _watches.Add(new ClientWatch(request.Path, kind, zxid));
     }
 
-    private void WatchesFromNowOn(Request request, long zxid)
+    public void WatchesFromNowOn(Request request, long zxid)
     {
         WatchKind kind = (AddWatchMode)request.Version == AddWatchMode.Persistent ? WatchKind.Persistent : WatchKind.Recursive;
         if (!_watches.Exists(watch => watch.Path == request.Path && watch.Kind == kind))
             _watches.Add(new ClientWatch(request.Path, kind, zxid));
     }
 
-    private void RemoveWatches()
-    {
-        // Usually pick a watched path.
-        string path = _watches.Count > 0 && _chance.Happens(800) ? _watches[_chance.Below(_watches.Count)].Path : Path();
-        WatcherType type = _chance.Of(WatcherType.Children, WatcherType.Data, WatcherType.Any, WatcherType.Persistent, WatcherType.PersistentRecursive);
-        Send(NewRequest(OpCode.RemoveWatches, path, version: (int)type));
-    }
-
     /// <summary>Checks that the removed watches have delivered all earlier events. They must not fire again.</summary>
-    private void WatchesAreRemoved(Request request, in ReplyHeader header)
+    public void WatchesAreRemoved(Request request, in ReplyHeader header)
     {
         CheckWatches(header.Zxid);
         int removed = _watches.RemoveAll(watch => watch.Path == request.Path && (WatcherType)request.Version switch
@@ -95,11 +99,11 @@ internal sealed partial class SimulatedClient
             WatcherType.PersistentRecursive => watch.Kind == WatchKind.Recursive,
             _ => true,
         });
-        Same(request, header.Error, removed > 0 ? ErrorCode.Ok : ErrorCode.NoWatcher);
-        _world.Probes.Hit(removed > 0 ? "watches-removed" : "no-watch-to-remove");
+        SimulatedClient.Same(request, header.Error, removed > 0 ? ErrorCode.Ok : ErrorCode.NoWatcher);
+        world.Probes.Hit(removed > 0 ? "watches-removed" : "no-watch-to-remove");
     }
 
-    private void ReceiveEvent(long zxid, in WatcherEvent told)
+    public void ReceiveEvent(long zxid, in WatcherEvent told, long seen)
     {
         string path = told.Path;
         NodeChange change = told.Type switch
@@ -108,9 +112,9 @@ internal sealed partial class SimulatedClient
             WatchEventType.NodeDeleted => NodeChange.Deleted,
             WatchEventType.NodeDataChanged => NodeChange.DataChanged,
             WatchEventType.NodeChildrenChanged => NodeChange.ChildrenChanged,
-            _ => throw new ViolationException("W1", $"client {Number} is told {told}"),
+            _ => throw new ViolationException("W1", $"client {number} is told {told}"),
         };
-        _world.Trace.Add(_world.Now, Self, "is told", zxid, (long)change, path);
+        world.Trace.Add(world.Now, traceId, "is told", zxid, (long)change, path);
         if (zxid <= 0)
         {
             ReceiveMissed(path, change);
@@ -118,20 +122,20 @@ internal sealed partial class SimulatedClient
         }
 
         if (zxid < _lastEvent)
-            throw new ViolationException("W2", $"client {Number} is told of {new Zxid(zxid)} after {new Zxid(_lastEvent)}");
-        if (zxid < _seen)
-            throw new ViolationException("W2", $"client {Number} is told of {new Zxid(zxid)} after an answer of {new Zxid(_seen)}");
+            throw new ViolationException("W2", $"client {number} is told of {new Zxid(zxid)} after {new Zxid(_lastEvent)}");
+        if (zxid < seen)
+            throw new ViolationException("W2", $"client {number} is told of {new Zxid(zxid)} after an answer of {new Zxid(seen)}");
         _lastEvent = zxid;
-        ModelNode state = _world.Model.Tree.History(path).At(zxid);
+        ModelNode state = world.Model.Tree.History(path).At(zxid);
         if (state.Zxid != zxid || (state.Change & change) == NodeChange.None)
-            throw new ViolationException("W1", $"client {Number} is told of {change} of {path} by {new Zxid(zxid)}, which did nothing like it");
+            throw new ViolationException("W1", $"client {number} is told of {change} of {path} by {new Zxid(zxid)}, which did nothing like it");
         if (state.Visibility == Visibility.Hidden)
-            throw new ViolationException("W4", $"client {Number} is told of {change} of {path} by {new Zxid(zxid)}, and may not read it");
+            throw new ViolationException("W4", $"client {number} is told of {change} of {path} by {new Zxid(zxid)}, and may not read it");
         SpendInSilence(zxid - 1);
         bool isKnown = !_told.Add((zxid, path, change));
         bool wanted = Consume(path, change, zxid);
         if (!wanted || (isKnown && state.Times == 1))
-            throw new ViolationException("W1", $"client {Number} is told of {change} of {path} by {new Zxid(zxid)} {(wanted ? "twice" : "and has no watch")}");
+            throw new ViolationException("W1", $"client {number} is told of {change} of {path} by {new Zxid(zxid)} {(wanted ? "twice" : "and has no watch")}");
     }
 
     private bool Consume(string path, NodeChange change, long zxid)
@@ -147,10 +151,10 @@ internal sealed partial class SimulatedClient
                 continue;
 
             _watches.RemoveAt(i);
-            long first = _world.Model.Tree.History(path).FirstAfter(watch.Since, watch.Mask);
+            long first = world.Model.Tree.History(path).FirstAfter(watch.Since, watch.Mask);
             if (first != zxid)
-                throw new ViolationException("W3", $"client {Number}: the watch on {path} had to fire by {new Zxid(first)} and did by {new Zxid(zxid)}");
-            _world.Probes.Hit("watch-fired");
+                throw new ViolationException("W3", $"client {number}: the watch on {path} had to fire by {new Zxid(first)} and did by {new Zxid(zxid)}");
+            world.Probes.Hit("watch-fired");
         }
 
         return wanted;
@@ -159,17 +163,15 @@ internal sealed partial class SimulatedClient
     /// <summary>Handles an event that was missed while disconnected. It consumes the matching one-time watch.</summary>
     private void ReceiveMissed(string path, NodeChange change)
     {
-        if (_isReady)
-            throw new ViolationException("W1", $"client {Number} is told of something missed without having asked");
-        _world.Probes.Hit("missed-event-told");
+        if (AreSet)
+            throw new ViolationException("W1", $"client {number} is told of something missed without having asked");
+        world.Probes.Hit("missed-event-told");
         int at = _watches.FindIndex(watch => watch.Path == path && watch.IsOnce && Fits(watch.Kind, change));
         if (at < 0)
-            throw new ViolationException("W1", $"client {Number} is told of {change} of {path}, and has no watch");
+            throw new ViolationException("W1", $"client {number} is told of {change} of {path}, and has no watch");
         _missed.Add((_watches[at], change));
         _watches.RemoveAt(at);
     }
-
-    private readonly List<(ClientWatch Watch, NodeChange Change)> _missed = [];
 
     private static bool Fits(WatchKind kind, NodeChange change) => kind switch
     {
@@ -178,26 +180,25 @@ internal sealed partial class SimulatedClient
         _ => change is NodeChange.ChildrenChanged or NodeChange.Deleted,
     };
 
-    private void SendWatches()
+    /// <summary>Builds the request that restores the watches after a reconnect.</summary>
+    public SetWatches2 ToRequest(long seen)
     {
-        _askedFrom = _seen;
+        _askedFrom = seen;
         List<string> Of(WatchKind kind) => [.. _watches.Where(watch => watch.Kind == kind).Select(static watch => watch.Path)];
-        Send(new RequestHeader(WellKnownXid.SetWatches, OpCode.SetWatches2), new SetWatches2(
-            _seen, Of(WatchKind.Data), Of(WatchKind.Absence), Of(WatchKind.Children), Of(WatchKind.Persistent), Of(WatchKind.Recursive)));
+        return new SetWatches2(
+            seen, Of(WatchKind.Data), Of(WatchKind.Absence), Of(WatchKind.Children), Of(WatchKind.Persistent), Of(WatchKind.Recursive));
     }
 
-    private long _askedFrom;
-
-    private void WatchesAreSet(in ReplyHeader header)
+    public void WatchesAreSet(in ReplyHeader header)
     {
         if (header.Error != ErrorCode.Ok)
-            throw new ViolationException("W3", $"client {Number} cannot set its watches: {header.Error}");
+            throw new ViolationException("W3", $"client {number} cannot set its watches: {header.Error}");
         foreach ((ClientWatch watch, NodeChange change) in _missed)
         {
             if (Due(watch, header.Zxid) != change)
-                throw new ViolationException("W3", $"client {Number} was told that it missed {change} of {watch.Path}, and it did not");
+                throw new ViolationException("W3", $"client {number} was told that it missed {change} of {watch.Path}, and it did not");
             if (IsHidden(watch, header.Zxid))
-                throw new ViolationException("W4", $"client {Number} was told that it missed {change} of {watch.Path}, and may not read it");
+                throw new ViolationException("W4", $"client {number} was told that it missed {change} of {watch.Path}, and may not read it");
         }
 
         _missed.Clear();
@@ -206,19 +207,19 @@ internal sealed partial class SimulatedClient
         foreach (ClientWatch watch in _watches)
         {
             if (watch.IsOnce && Due(watch, header.Zxid) is var due and not NodeChange.None)
-                throw new ViolationException("W3", $"client {Number} was not told that it missed {due} of {watch.Path}");
+                throw new ViolationException("W3", $"client {number} was not told that it missed {due} of {watch.Path}");
             watch.Since = header.Zxid;
         }
 
         _told.Clear();
-        _isReady = true;
-        _world.Probes.Hit("watches-set-again");
+        AreSet = true;
+        world.Probes.Hit("watches-set-again");
     }
 
     /// <summary>The event that a watch must deliver immediately when it is restored after a reconnect.</summary>
     private NodeChange Due(ClientWatch watch, long zxid)
     {
-        ModelNode node = _world.Model.Tree.History(watch.Path).At(zxid);
+        ModelNode node = world.Model.Tree.History(watch.Path).At(zxid);
         return watch.Kind switch
         {
             WatchKind.Absence => node.Exists ? NodeChange.Created : NodeChange.None,
@@ -229,18 +230,18 @@ internal sealed partial class SimulatedClient
     }
 
     /// <summary>Checks that all events up to a response's zxid were delivered before that response.</summary>
-    private void CheckWatches(long zxid)
+    public void CheckWatches(long zxid)
     {
-        if (!_isReady)
+        if (!AreSet)
             return;
         SpendInSilence(zxid);
         foreach (ClientWatch watch in _watches)
         {
             if (watch.IsOnce)
             {
-                long first = _world.Model.Tree.History(watch.Path).FirstAfter(watch.Since, watch.Mask);
+                long first = world.Model.Tree.History(watch.Path).FirstAfter(watch.Since, watch.Mask);
                 if (first != 0 && first <= zxid)
-                    throw new ViolationException("W2", $"client {Number} sees {new Zxid(zxid)} and was not told of {new Zxid(first)} on {watch.Path}");
+                    throw new ViolationException("W2", $"client {number} sees {new Zxid(zxid)} and was not told of {new Zxid(first)} on {watch.Path}");
             }
             else if (watch.Since < zxid)
             {
@@ -255,23 +256,23 @@ internal sealed partial class SimulatedClient
     /// <summary>Removes the one-time watches that fired without an event because the client may not read the znode.</summary>
     private void SpendInSilence(long upTo)
     {
-        if (!_world.Plan.HidesZnodes)
+        if (!world.Plan.HidesZnodes)
             return;
-        int spent = _watches.RemoveAll(watch => watch.IsOnce && _world.Model.Tree.History(watch.Path) is var history
+        int spent = _watches.RemoveAll(watch => watch.IsOnce && world.Model.Tree.History(watch.Path) is var history
             && history.FirstAfter(watch.Since, watch.Mask) is var first && first != 0 && first <= upTo && history.At(first).Visibility != Visibility.Open);
         if (spent > 0)
-            _world.Probes.Hit("watch-spent-in-silence");
+            world.Probes.Hit("watch-spent-in-silence");
     }
 
-    private bool IsHidden(ClientWatch watch, long zxid) => _world.Model.Tree.History(watch.Path).At(zxid) is { Exists: true, IsHidden: true };
+    private bool IsHidden(ClientWatch watch, long zxid) => world.Model.Tree.History(watch.Path).At(zxid) is { Exists: true, IsHidden: true };
 
     private void CheckAll(ClientWatch watch, long zxid)
     {
-        foreach ((long at, string path, NodeChange change) in _world.Model.Tree.ChangesBetween(watch.Since, zxid))
+        foreach ((long at, string path, NodeChange change) in world.Model.Tree.ChangesBetween(watch.Since, zxid))
         {
             if (watch.Covers(path) && (watch.Mask & change) != NodeChange.None && !_told.Contains((at, path, change))
-                && _world.Model.Tree.History(path).At(at).Visibility == Visibility.Open)
-                throw new ViolationException("W1", $"client {Number} sees {new Zxid(zxid)} and was not told of {change} of {path} by {new Zxid(at)}");
+                && world.Model.Tree.History(path).At(at).Visibility == Visibility.Open)
+                throw new ViolationException("W1", $"client {number} sees {new Zxid(zxid)} and was not told of {change} of {path} by {new Zxid(at)}");
         }
     }
 }

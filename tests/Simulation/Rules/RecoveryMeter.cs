@@ -1,9 +1,10 @@
 using Coordination.Protocol;
+using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <content>Measures recovery after the run heals.</content>
-internal sealed partial class WorldRules
+/// <summary>Measures how long the ensemble takes to recover after the faults end.</summary>
+internal sealed class RecoveryMeter(SimulatedWorld world)
 {
     private long _healedAt;
     private Zxid _proposedBefore;
@@ -23,14 +24,14 @@ internal sealed partial class WorldRules
     public void Healed(long at)
     {
         _healedAt = at;
-        _proposedBefore = Proposals.Last;
+        _proposedBefore = world.Rules.Proposals.Last;
         _isBack = false;
     }
 
     /// <summary>Records a commit. A proposal from before healing does not show recovery, because its leader may have stopped.</summary>
     public void Committed(Zxid zxid) => _isBack |= zxid > _proposedBefore;
 
-    private void EndOutage()
+    public void EndOutage()
     {
         if (_isBack)
             return;
