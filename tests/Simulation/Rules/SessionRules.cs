@@ -1,9 +1,11 @@
 using Coordination.Protocol;
+using Coordination.Server.Replication;
+using Coordination.Server.Sessions;
 using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>Checks that sessions do not expire early.</summary>
+/// <summary>Checks that sessions do not expire early, and that each is either local or global.</summary>
 internal sealed class SessionRules(SimulatedWorld world)
 {
     private readonly Dictionary<long, (int Epoch, long At)> _touched = [];
@@ -42,5 +44,31 @@ internal sealed class SessionRules(SimulatedWorld world)
         long silence = _silences[zxid.Value] / 1000 * (1000 + world.Plan.Drift) / 1000;
         if (silence + 1 < known.Timeout)
             throw new ViolationException("N1", $"{zxid} expires session 0x{session:x} after {silence} ms, and its timeout is {known.Timeout} ms");
+    }
+
+    /// <summary>Checks a server's local sessions and connections against its table of global sessions.</summary>
+    public static void CheckTables(SimulatedServer server)
+    {
+        Replica replica = server.Replica!;
+        foreach (Session session in replica.LocalSessions)
+        {
+            bool isAlsoGlobal = replica.IsServing && !session.IsUpgrading && replica.State.Sessions.TryGet(session.Id, out _);
+            if (!session.IsLocal || isAlsoGlobal || session.Id >> 56 != server.Sid)
+                throw new ViolationException("N5", $"{server}: local session 0x{session.Id:x} is global or belongs to another server");
+            if (session.IsReadOnly && !replica.IsReadOnly)
+                throw new ViolationException("N5", $"{server}: read-only session 0x{session.Id:x} has outlived read-only mode");
+        }
+
+        foreach (ClientLink link in replica.Links)
+        {
+            if (link is not { Stage: LinkStage.Serving, Session: { } session } || !replica.IsServing)
+                continue;
+
+            bool isListed = session.IsLocal
+                ? replica.LocalSessions.Contains(session)
+                : replica.State.Sessions.TryGet(session.Id, out Session? listed) && ReferenceEquals(listed, session);
+            if (!isListed)
+                throw new ViolationException("N5", $"{server}: session 0x{session.Id:x} has a connection but is in no table");
+        }
     }
 }

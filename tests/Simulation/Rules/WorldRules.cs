@@ -152,6 +152,8 @@ internal sealed class WorldRules(SimulatedWorld world)
         if (server.Replica!.IsServing || server.Record.Applied >= 0)
             world.Committed.Served(server);
         Memory?.AfterTurn(server);
+        if (world.Plan.LocalSessions)
+            SessionRules.CheckTables(server);
     }
 
     /// <summary>
