@@ -238,7 +238,9 @@ public sealed class IntegrityScriptTests
         Describe(Follow(script), new LeaderHistory(1, Z(1, 100), default, EpochGaps.None));
         Assert.True(script.Core.Guard.Has(HistoryTraits.RefusedLeader));
 
-        Assert.Null(new LeaderCheck(script.Core, leader: 3).CheckHistory(new LeaderHistory(2, Z(2, 7), default, EpochGaps.None)));
+        ZabPeer core = script.Core;
+        LeaderCheck check = new(core.Context, core.Log, core.Guard, core.Election, core.Votes, leader: 3);
+        Assert.Null(check.CheckHistory(new LeaderHistory(2, Z(2, 7), default, EpochGaps.None)));
         Assert.False(script.Core.Guard.Has(HistoryTraits.RefusedLeader));
     }
 

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Consensus.Integrity;
 
@@ -7,7 +8,8 @@ namespace Coordination.Server.Consensus.Integrity;
 /// committed. Each check reports its finding and returns why the learner refuses, or null.
 /// </summary>
 /// <param name="leader">The leader or observer master.</param>
-internal sealed class LeaderCheck(PeerContext context, PeerLog log, HistoryGuard guard, VoteFilter votes, long leader)
+internal sealed class LeaderCheck(
+    PeerContext context, PeerLog log, HistoryGuard guard, LeaderElection election, VoteFilter votes, long leader)
 {
     private const string Foreign = "it has the data of another ensemble";
 
@@ -66,7 +68,7 @@ internal sealed class LeaderCheck(PeerContext context, PeerLog log, HistoryGuard
         if (!guard.IsForeign(leader, tree))
             return null;
 
-        votes.ShunWinner();
+        votes.Shun(election.Current);
         return StayOut(Foreign);
     }
 
@@ -105,7 +107,7 @@ internal sealed class LeaderCheck(PeerContext context, PeerLog log, HistoryGuard
 
     private string Refuse(string why)
     {
-        votes.ShunWinner();
+        votes.Shun(election.Current);
         return ReportRefusal(why);
     }
 

@@ -97,7 +97,7 @@ internal sealed class VoteFilter(
     }
 
     /// <summary>Ignores votes for the election winner until its history changes.</summary>
-    public void ShunWinner() => _lacking[election.Current.Leader] = election.Current.Zxid;
+    public void Shun(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
 
     /// <summary>The current epoch with which a voter last stood for election; 0 if it was not heard or has given up its history.</summary>
     public long EpochOf(long sid) => _epochs.GetValueOrDefault(sid);

@@ -30,7 +30,7 @@ internal abstract class LearnerRole : Role
         : base(peer)
     {
         (_leader, _master) = (leader, master);
-        _check = new LeaderCheck(peer.Context, peer.Log, peer.Guard, peer.Votes, Source);
+        _check = new LeaderCheck(peer.Context, peer.Log, peer.Guard, peer.Election, peer.Votes, Source);
         _configurations = new LeaderConfigurations(peer.Context, peer.History, peer.Membership, peer.Changes, leader);
         _receiver = new HistoryReceiver(peer.Options, peer.Outbox, peer.Log, peer.Guard, _check, _configurations, master is not null);
         _watch = new LeaderWatch(leader, master is null ? peer.Heartbeats.TimeoutFor(leader) : 0);

@@ -133,7 +133,7 @@ internal sealed class ExploredCore
                 continue;
             foreach (WorldPeer peer in World.Peers)
             {
-                if (peer.Core is { Status.State: PeerState.Looking, IsDiskQuiet: true })
+                if (peer.Core is { Status.State: PeerState.Looking, Log.IsDiskQuiet: true })
                     choices.Add(() => peer.Turn(core => core.BecomeAppointed(leader.Sid, "it is there")));
             }
         }
