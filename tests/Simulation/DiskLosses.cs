@@ -42,11 +42,16 @@ internal sealed class DiskLosses(SimulatedWorld world)
         server.LoseDisk();
     }
 
-    /// <summary>Stops a machine and flips a bit in one of its files. The others need not have its entries: it must not vote without them.</summary>
-    /// <returns>Whether it was done. The undamaged voters must remain a quorum, and older servers would refuse to start.</returns>
+    /// <summary>
+    /// Stops a machine and flips a bit in one of its files. The other servers need not have its entries, because a damaged server must not
+    /// vote.
+    /// </summary>
+    /// <returns>
+    /// Whether the fault was injected. The undamaged voters must remain a quorum, and older servers would refuse to start.
+    /// </returns>
     public bool TryDamage(SimulatedServer server, Chance chance)
     {
-        // Before the first leader, the others are empty and would wait for the damaged member.
+        // Before the first leader is established, the other servers are empty and would wait for the damaged member.
         if (world.Rules.Leaders == 0 || !world.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsStranger
             || !AreReliableQuorum(except: [server.Sid]) || !server.HasQuarantineRoom)
         {
@@ -58,8 +63,11 @@ internal sealed class DiskLosses(SimulatedWorld world)
         return true;
     }
 
-    /// <summary>Stops a machine and gives it the disk of another ensemble. Once in a run, because that ensemble must be simulated too.</summary>
-    /// <returns>Whether it was done. Every other voter must know the identity of its ensemble.</returns>
+    /// <summary>
+    /// Stops a machine and gives it the disk of another ensemble. This happens at most once per run, because that ensemble must be
+    /// simulated too.
+    /// </summary>
+    /// <returns>Whether the fault was injected. Every other voter must know the identity of its ensemble.</returns>
     public bool TryMakeStranger(SimulatedServer server, Chance chance)
     {
         if (_hasMadeStranger || !world.Plan.Kinds.AreAllCurrent || !IsSpare(server)

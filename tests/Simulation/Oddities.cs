@@ -5,7 +5,7 @@ internal sealed record Oddities
 {
     public static readonly Oddities None = new();
 
-    // Chosen so that the first ten runs, which find most planted defects, have none of these features.
+    // The value is chosen so that the first ten runs, which find most planted defects, have none of these features.
     private const ulong Purpose = 0xDF4F;
 
     /// <summary>Whether clients put quotas on subtrees, and servers enforce them.</summary>

@@ -188,7 +188,7 @@ internal sealed record RunPlan
         if (plan.Besides.HasQuotas)
             plan.Workload.Weights[(int)Deed.ChangeQuota] = 5;
 
-        // Drawn last, so that these features do not change the earlier draws.
+        // These features are drawn last, so that they do not change the earlier draws.
         if (chance.Happens(250))
             plan = plan with { Faults = plan.Faults with { FillDisk = chance.Between(1, 40), LackRoom = chance.Between(0, 5) } };
         plan = plan with { ObserverMasters = plan.Observers > 0 && chance.Happens(500) };
@@ -207,7 +207,8 @@ internal sealed record RunPlan
         int servers = plan.Voters + plan.Observers + plan.Spares;
         plan = plan with { Kinds = MemberKinds.Draw(chance, plan.Voters, servers, mayWeigh: !plan.Reconfigures) };
 
-        // Not with reconfiguration: an older disk has an older member list, and removed members may still need the lost data.
+        // Runs with reconfiguration lose no disks, because an older disk has an older member list, and removed members may still need the
+        // lost data.
         if (chance.Happens(300) && !plan.Reconfigures)
             plan = plan with { Faults = plan.Faults with { LoseDisk = chance.Between(1, 30), SetBackDisk = chance.Between(0, 30) } };
         if (chance.Happens(250))

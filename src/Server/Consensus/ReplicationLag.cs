@@ -48,7 +48,7 @@ internal static class ReplicationLag
         return pending + history.BytesAfter(history.Persisted) - uncommitted > LimitOf(context.Options);
     }
 
-    /// <summary>The rest of a link's backlog is left for the uncommitted writes of all members.</summary>
+    /// <summary>The lag limit is a quarter of a link's backlog limit. The rest is reserved for uncommitted writes.</summary>
     private static long LimitOf(ZabOptions options) => options.MaxBacklogBytes / 4;
 
     private static long TotalLag(Membership membership, LearnerSet learners, long uncommitted)

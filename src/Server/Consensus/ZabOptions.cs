@@ -5,7 +5,7 @@ internal sealed record ZabOptions
 {
     public const int DefaultHistoryBytes = 8 << 20;
 
-    /// <summary>Thousands of years. Adding it to a time does not overflow.</summary>
+    /// <summary>A timeout of thousands of years, which can be added to a time without overflow.</summary>
     private const long Unlimited = 1L << 50;
 
     /// <summary>This server's id.</summary>
@@ -25,8 +25,8 @@ internal sealed record ZabOptions
     public int HeartbeatTimeout { get; init; }
 
     /// <summary>
-    /// How long a candidate can go without hearing a quorum, and how long an election winner can take for one step, before it lets
-    /// another member win. 0 turns this off, and also the pause after failed attempts to follow.
+    /// How long a candidate can go without notifications from a quorum, and how long an election winner can take for one step, before it
+    /// lets another member win. 0 turns this off, and also the pause after failed attempts to follow.
     /// </summary>
     public int ElectionTimeout { get; init; }
 

@@ -35,7 +35,7 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
     /// <summary>Whether the first event removes the watch.</summary>
     public bool IsOnce => Kind < WatchKind.Persistent;
 
-    /// <summary>The changes to its own path that trigger the watch.</summary>
+    /// <summary>The changes to the watched path that trigger the watch.</summary>
     public NodeChange Mask => Kind switch
     {
         WatchKind.Children => NodeChange.ChildrenChanged | NodeChange.Deleted,
@@ -47,7 +47,9 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
         || (Kind == WatchKind.Recursive && other.Length > Path.Length && other[Path.Length] == '/' && other.StartsWith(Path, StringComparison.Ordinal));
 }
 
-/// <summary>Checks a client's watches. Across reconnects, each fires once or for every change, before any response that shows it.</summary>
+/// <summary>
+/// Checks a client's watches. Even across reconnects, each event must arrive once, and before any response that shows the change.
+/// </summary>
 internal sealed class ClientWatches(SimulatedWorld world, int number, long traceId)
 {
     private readonly List<ClientWatch> _watches = [];
@@ -72,7 +74,7 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
         if (!exists && request.Code != OpCode.Exists)
             return;
 
-        // A hidden change may have consumed an earlier watch, in which case this one is new.
+        // A change that the ACL hid from the client may have consumed an earlier watch on this path.
         SpendInSilence(zxid);
         WatchKind kind = request.Code == OpCode.GetChildren2 ? WatchKind.Children : exists ? WatchKind.Data : WatchKind.Absence;
         bool isSame(ClientWatch watch) => watch.Path == request.Path && watch.IsOnce && (watch.Kind == WatchKind.Children) == (kind == WatchKind.Children);

@@ -56,7 +56,7 @@ internal sealed class Request
     /// <summary>The expected version; -1 for any.</summary>
     public int Version { get; init; } = -1;
 
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The duration in milliseconds.</summary>
     public long TimeToLive { get; init; }
 
     /// <summary>Whether a read sets a watch.</summary>
@@ -82,10 +82,10 @@ internal sealed class Request
     public bool IsWrite => Code is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.SetData or OpCode.Delete
         or OpCode.SetAcl or OpCode.Multi or OpCode.CloseSession or OpCode.Reconfig;
 
-    /// <summary>The zxid of its committed transaction; 0 if it has none.</summary>
+    /// <summary>The zxid of the request's committed transaction; 0 if there is none.</summary>
     public long Zxid { get; set; }
 
-    /// <summary>Whether the client was told that the request was rejected.</summary>
+    /// <summary>Whether the client has received a rejection for the request.</summary>
     public bool IsRefused { get; set; }
 
     /// <summary>The expected response.</summary>

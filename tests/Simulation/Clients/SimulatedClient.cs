@@ -74,7 +74,7 @@ internal sealed class SimulatedClient
     /// <summary>The time until which the client does not read from its connection.</summary>
     public long ReadsFrom { get; set; }
 
-    /// <summary>Whether its process is suspended: it sends no requests and no pings, and does not time out.</summary>
+    /// <summary>Whether the client's process is suspended: it sends no requests and no pings, and does not time out.</summary>
     public bool IsSuspended { get; set; }
 
     /// <summary>Whether no request is in flight.</summary>
@@ -88,10 +88,10 @@ internal sealed class SimulatedClient
 
     public void Stop() => _isStopping = true;
 
-    /// <summary>Whether it has a session on a server and may send requests.</summary>
+    /// <summary>Whether the client has a session on the server and may send requests.</summary>
     public bool IsServedBy(SimulatedServer server) => _isConnected && _watches.AreSet && !_isReadOnly && _wire!.Server == server;
 
-    /// <summary>Makes a server its <see cref="Home"/> and leaves any other server.</summary>
+    /// <summary>Sets <see cref="Home"/> and disconnects from any other server.</summary>
     public void MoveTo(long sid)
     {
         Home = sid;
@@ -128,7 +128,7 @@ internal sealed class SimulatedClient
 
         if (_chance.Happens(500))
         {
-            // Half-open: neither end notices.
+            // The connection becomes half-open, so neither end notices the loss.
             wire.IsDead = true;
             _world.Probes.Hit("client-connection-half-open");
             return;
@@ -150,7 +150,7 @@ internal sealed class SimulatedClient
             wire.IsDead = true;
     }
 
-    /// <summary>Delivers the frames sent over a half-open connection, even if the client has moved. It receives no responses.</summary>
+    /// <summary>Delivers the frames sent over a half-open connection, even if the client has moved. The responses are lost.</summary>
     public void SendLate(ClientWire wire)
     {
         while (wire.Late.TryDequeue(out byte[]? frame))

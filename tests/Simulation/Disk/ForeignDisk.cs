@@ -7,10 +7,12 @@ namespace Coordination.Simulation.Disk;
 /// <summary>Produces the disk of a member of another ensemble, by simulating that ensemble.</summary>
 internal static class ForeignDisk
 {
-    // Each epoch costs an election.
+    // The epoch is limited, because simulating each one takes an election.
     private const int HighestEpoch = 40;
 
-    /// <summary>A disk whose epoch is mostly higher than the given one. Some come from release 0.1.0 and have no identity.</summary>
+    /// <summary>
+    /// Returns a disk whose epoch is usually higher than the given epoch. Some disks come from release 0.1.0 and have no identity.
+    /// </summary>
     public static DiskCopy Create(Chance chance, int epoch)
     {
         MemberKinds kinds = chance.Happens(300) ? new MemberKinds { Released = ~0 } : MemberKinds.Alike;

@@ -6,7 +6,7 @@ namespace Coordination.Simulation.Disk;
 /// </summary>
 internal sealed class PagedBytes
 {
-    /// <summary>Small, because most simulated files are small.</summary>
+    /// <summary>Pages are small, because most simulated files are small.</summary>
     public const int PageSize = 1024;
 
     private Page[] _pages = [];

@@ -15,7 +15,7 @@ internal readonly record struct Piece(long ArrivesAt, byte[]? Bytes);
 /// <summary>A quorum connection between a learner and its leader. It delivers bytes in order in each direction until it breaks.</summary>
 internal sealed class PeerWire
 {
-    /// <summary>What the invariant checks have recorded about its packets.</summary>
+    /// <summary>The packet state that the invariant checks track for this connection.</summary>
     public SentPackets Said { get; } = new();
 
     public PeerWire(SimulatedServer learner, SimulatedServer leader, long id, bool isForObservers)
@@ -102,7 +102,7 @@ internal sealed class SnapshotReception(Zxid zxid)
     /// <summary>The time at which bytes last arrived.</summary>
     public long ProgressAt { get; set; }
 
-    /// <summary>What the loaded tree says about its ensemble.</summary>
+    /// <summary>The ensemble identity in the loaded tree.</summary>
     public IdentityView Identity => EnsembleIdentity.Read(_state!.Tree, zxid);
 
     /// <summary>Consumes the bytes that belong to the snapshot, and returns their count.</summary>

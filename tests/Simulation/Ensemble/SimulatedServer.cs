@@ -36,10 +36,8 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>How long an inline fsync can block the loop before another thread takes over, in microseconds.</summary>
     private const long LongestInPlace = 2 * LogPipeline.LookInterval * 1000;
 
-    /// <summary>The directory of the logs.</summary>
     public const string LogFiles = Log + "/version-2";
 
-    /// <summary>The directory of the snapshots.</summary>
     public const string SnapshotFiles = Data + "/version-2";
 
     /// <summary>How many sets of files the quarantine folder holds.</summary>
@@ -90,19 +88,19 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Log, snapshots and epochs; null while the server is down.</summary>
     public MemberStore? Store { get; private set; }
 
-    /// <summary>The invariant checks' copy of its log.</summary>
+    /// <summary>The copy of the server's log that the invariant checks use.</summary>
     public ShadowLog Shadow { get; private set; } = new();
 
-    /// <summary>The other state that the invariant checks track for it.</summary>
+    /// <summary>The other state that the invariant checks track for the server.</summary>
     public ServerRecord Record { get; } = new();
 
     /// <summary>Incremented at each start and stop, so that callbacks of an earlier process are ignored.</summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>The time at which its pause ends.</summary>
+    /// <summary>The time at which the server's pause ends.</summary>
     public long PausedUntil { get; private set; }
 
-    /// <summary>Whether it resumes by reading its clients' sockets, before it sees its timers and the other members.</summary>
+    /// <summary>Whether the server, after a pause, reads its clients' sockets before it handles timers and peers.</summary>
     public bool ReadsClientsFirst { get; private set; }
 
     /// <summary>The number of unprocessed events that arrived during a pause.</summary>
@@ -120,10 +118,10 @@ internal sealed class SimulatedServer : IMemberState
 
     public bool IsServing => Replica is { IsServing: true };
 
-    /// <summary>Whether it is an established leader.</summary>
+    /// <summary>Whether the server is an established leader.</summary>
     public bool IsLeading => Replica is { IsServing: true, Status.State: PeerState.Leading };
 
-    /// <summary>Its monotonic clock.</summary>
+    /// <summary>The server's monotonic clock.</summary>
     public long LocalTime => 1000 + (long)(_world.Now * _rate / 1000);
 
     Zxid IMemberState.LastProcessed => Replica!.LastProcessed;
@@ -143,14 +141,14 @@ internal sealed class SimulatedServer : IMemberState
         SnapRetainCount = _world.Plan.SnapRetain,
         SnapshotSizeFactor = _world.Plan.SnapshotSizeFactor,
 
-        // Small enough that runs exceed it.
+        // The limit is small, so that runs exceed it.
         MaxLaggingLogBytes = _world.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
         TrustsEmpty = !Condition.IsWiped,
         RepairsDamage = IsCurrent,
         QuarantineLimit = QuarantineLimit,
     };
 
-    /// <summary>A hash of its state.</summary>
+    /// <summary>A hash of the server's state.</summary>
     public ulong StateMark => Replica is null
         ? 0
         : (ulong)Replica.LastProcessed.Value ^ (Replica.State.Tree.Digest << 1) ^ ((ulong)Replica.Status.State << 40) ^ (ulong)Shadow.DurableCount;
@@ -392,7 +390,7 @@ internal sealed class SimulatedServer : IMemberState
         InitLimit = RunPlan.InitLimit,
         SyncLimit = _world.Plan.SyncLimit,
 
-        // The defaults, shortened for short ticks so that they still expire before syncLimit and initLimit.
+        // These are the default timeouts, shortened for short ticks so that they still expire before syncLimit and initLimit.
         HeartbeatTimeout = HasHeartbeats ? Math.Min(1500, _world.Plan.Tick * 5 / 2) : 0,
         ElectionTimeout = IsCurrent ? Math.Min(2000, _world.Plan.Tick * 5) : 0,
         ReconfigEnabled = _world.Plan.Reconfigures,
@@ -939,13 +937,13 @@ internal sealed class SimulatedServer : IMemberState
         from root in (string[])[Data, Log]
         select $"{root}/{Quarantine.Name}/{slot}/version-2";
 
-    /// <summary>The faults that were injected into its data.</summary>
+    /// <summary>The faults that were injected into the server's data.</summary>
     public DiskCondition Condition { get; private set; } = new();
 
-    /// <summary>Whether its data is lost or set aside, and no leader has given it a history since. Then it has no vote.</summary>
+    /// <summary>Whether the server's data is lost or unusable and has not been resynchronized. Such a server has no vote.</summary>
     public bool HasLostData => Condition.IsWiped || Condition.IsSetAside;
 
-    /// <summary>Whether it knows the identity of its ensemble, also after a power loss.</summary>
+    /// <summary>Whether the server has stored its ensemble's identity durably.</summary>
     public bool KnowsIdentity => Store?.Commits.TryRead() is { } record && record.Id != Guid.Empty;
 
     /// <summary>Whether the quarantine folder has space for another set of files.</summary>

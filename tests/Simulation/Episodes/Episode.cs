@@ -6,7 +6,7 @@ namespace Coordination.Simulation.Episodes;
 /// A sequence of faults in which each one waits for the effect of the previous one. Independent random faults rarely line up this way.
 /// Unlike a scenario, an episode works with any plan, so random runs play episodes before their random faults begin.
 /// </summary>
-/// <param name="Name">What happens, as a sentence.</param>
+/// <param name="Name">A one-sentence description.</param>
 /// <param name="Play">The script. It starts with every member serving.</param>
 internal sealed record Episode(string Name, Action<Stage, Chance> Play)
 {
@@ -20,7 +20,7 @@ internal sealed record Episode(string Name, Action<Stage, Chance> Play)
         NetworkEpisodes.BlockedPort,
         DiskEpisodes.Foreign,
 
-        // Last, because damage that goes unnoticed can take a vote away at any later start.
+        // This episode runs last, because undetected damage can cost the member its vote at any later start.
         DiskEpisodes.Damaged,
     ];
 
@@ -37,7 +37,7 @@ internal sealed record Episode(string Name, Action<Stage, Chance> Play)
         return plan.Reconfigures || plan.Voters < 3 ? [] : [.. All.Where(episode => chance.Happens(250) && episode.Fits(plan))];
     }
 
-    /// <summary>The episode alone, on a calm plan.</summary>
+    /// <summary>Creates a scenario that runs only this episode, without random faults.</summary>
     public Scenario ToScenario() => new(Name, stage =>
     {
         stage.Begin();

@@ -5,7 +5,7 @@ using Coordination.Simulation.Scenarios;
 
 namespace Coordination.Simulation.Episodes;
 
-/// <summary>Episodes in which the ensemble replaces a leader that does not know it yet.</summary>
+/// <summary>Episodes in which the ensemble elects a new leader before the old one notices.</summary>
 internal static class LeaderEpisodes
 {
     /// <summary>Fails if a leader confirms a <c>sync</c> with replies that the quorum sent before the <c>sync</c> arrived.</summary>
@@ -40,7 +40,7 @@ internal static class LeaderEpisodes
             client.Home = 0;
     }
 
-    /// <summary>The client runs on the leader's machine. It resumes when another client tells it about a newer write.</summary>
+    /// <summary>The client runs on the leader's machine. It resumes after another client has seen a newer write.</summary>
     private static void SuspendWith(Stage stage, SimulatedServer leader, SimulatedClient reader)
     {
         SimulatedWorld world = stage.World;
@@ -96,7 +96,7 @@ internal static class LeaderEpisodes
         foreach (PeerWire wire in world.Network.Wires.Where(wire => wire.AtLeader.Server == leader))
             world.Network.Break(wire);
 
-        // A new session and a session that moves are both logged.
+        // Opening a session and moving a session both write a log entry.
         Zxid shared = leader.Shadow.Last;
         foreach (SimulatedClient client in world.Clients)
             client.MoveTo(leader.Sid);

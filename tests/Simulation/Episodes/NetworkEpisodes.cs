@@ -22,7 +22,7 @@ internal static class NetworkEpisodes
 
         if (chance.Happens(500))
         {
-            // It has the longest log, so it wins the election again. It can still follow.
+            // The blocked server has the longest log, so it wins the election again. It can still follow another leader.
             world.Network.BlockQuorumPort(victim);
             stage.Require("another member leads", () => stage.Leader != 0 && stage.Leader != victim);
             stage.RequireAllToServe();

@@ -1,6 +1,6 @@
 namespace Coordination.Simulation.Rules;
 
-/// <summary>What the simulator has done to a member's data, and what the rules expect of that member because of it.</summary>
+/// <summary>The faults injected into a member's data, which determine how the invariant checks expect the member to behave.</summary>
 internal sealed class DiskCondition
 {
     /// <summary>The disk was replaced by an empty one, and the member runs with <c>db.autocreate=no</c>.</summary>
@@ -15,13 +15,13 @@ internal sealed class DiskCondition
     /// <summary>The tree was changed in memory, without a transaction.</summary>
     public bool HasDiverged { get; set; }
 
-    /// <summary>The member has ordered its files to be kept, so a restart may find them set aside.</summary>
+    /// <summary>The member has requested that its files be quarantined, so a restart may find them marked as unusable.</summary>
     public bool IsDoubted { get; set; }
 
-    /// <summary>The member has set its files aside, and has not installed a snapshot since.</summary>
+    /// <summary>The member has marked its files as unusable, and has not installed a snapshot since.</summary>
     public bool IsSetAside { get; set; }
 
-    /// <summary>The files that were set aside.</summary>
+    /// <summary>The files that were marked as unusable.</summary>
     public DataFile[] SetAsideFiles { get; set; } = [];
 
     /// <summary>The files that must be in the quarantine folder.</summary>
@@ -31,7 +31,7 @@ internal sealed class DiskCondition
     public bool IsReliable => !IsWiped && !IsStranger && !IsDamaged && !IsSetAside;
 }
 
-/// <summary>A snapshot or log, wherever it is.</summary>
+/// <summary>A snapshot or log file, identified independently of its directory.</summary>
 /// <param name="Name">The file name without its directory.</param>
 /// <param name="Hash">The hash of its content.</param>
 internal readonly record struct DataFile(string Name, ulong Hash);

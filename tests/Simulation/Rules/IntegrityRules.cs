@@ -20,7 +20,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
         world.Probes.Hit("identity-chosen");
     }
 
-    /// <summary>A member has started without using its files.</summary>
+    /// <summary>Checks a member that has started without using its files.</summary>
     public void StartedWithoutFiles(SimulatedServer server, string reason)
     {
         DiskCondition condition = server.Condition;
@@ -36,7 +36,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
         server.Shadow.SetAside();
     }
 
-    /// <summary>A member has started with its files. A start completes an installation that was interrupted.</summary>
+    /// <summary>Checks a member that has started with its files. A start completes an installation that was interrupted.</summary>
     public void StartedWithFiles(SimulatedServer server, bool hasAcceptedLoss)
     {
         if (server.Condition.IsSetAside && server.Shadow.Installing is null && !hasAcceptedLoss)
@@ -46,7 +46,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
         CheckQuarantine(server);
     }
 
-    /// <summary>A member's snapshots and logs were replaced.</summary>
+    /// <summary>Checks a member whose snapshots and logs were replaced.</summary>
     public void Replaced(SimulatedServer server)
     {
         DiskCondition condition = server.Condition;

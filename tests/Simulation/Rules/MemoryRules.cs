@@ -25,7 +25,7 @@ internal sealed class MemoryRules(SimulatedWorld world, MemoryBudget budget)
 
     /// <summary>Checks a refusal. The model has applied the request, and has not rolled it back yet.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="bytesBefore">The size of the model's tree without it.</param>
+    /// <param name="bytesBefore">The size of the model's tree before the request.</param>
     public void Refused(Request request, long bytesBefore)
     {
         long bytes = world.Model.Tree.MemoryBytes;

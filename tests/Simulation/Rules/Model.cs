@@ -288,7 +288,7 @@ internal sealed class ModelSession(long openedBy, int timeout)
     /// <summary>The zxid that opened the session.</summary>
     public long OpenedBy { get; } = openedBy;
 
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The duration in milliseconds.</summary>
     public int Timeout { get; } = timeout;
 
     /// <summary>The zxid that closed the session; 0 while it is open.</summary>

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>What a transaction did to a znode.</summary>
+/// <summary>The changes that a transaction made to a znode.</summary>
 [Flags]
 internal enum NodeChange
 {
@@ -37,10 +37,10 @@ internal sealed record ModelNode
     /// <summary>The transaction that produced this state.</summary>
     public long Zxid { get; init; }
 
-    /// <summary>What that transaction changed.</summary>
+    /// <summary>The changes made by the transaction that produced this state.</summary>
     public NodeChange Change { get; init; }
 
-    /// <summary>How many times that transaction changed the znode.</summary>
+    /// <summary>How many times the transaction that produced this state changed the znode.</summary>
     public int Times { get; init; } = 1;
 
     /// <summary>Whether the ACL denies reads. A deleted znode keeps its last value.</summary>
@@ -59,7 +59,7 @@ internal sealed record ModelNode
     /// <summary>How many children were ever created.</summary>
     public int Creations { get; init; }
 
-    /// <summary>Its children's names, in ascending order.</summary>
+    /// <summary>The children's names, in ascending order.</summary>
     public string[] Children { get; init; } = [];
 
     /// <summary>Whether this is a container or TTL znode, which the server may delete.</summary>

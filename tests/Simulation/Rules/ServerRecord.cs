@@ -26,7 +26,7 @@ internal sealed class ServerRecord
     /// <summary>The last epoch in which the server proposed an entry.</summary>
     public int ProposedEpoch { get; set; }
 
-    /// <summary>The last zxid in its tree at the start of the current iteration.</summary>
+    /// <summary>The last zxid in the server's tree at the start of the current iteration.</summary>
     public long TreeBefore { get; set; }
 
     /// <summary>How many elections the server has entered since the run healed, not counting restarts.</summary>

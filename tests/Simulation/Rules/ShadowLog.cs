@@ -117,7 +117,9 @@ internal sealed class ShadowLog
             Base = last;
     }
 
-    /// <summary>The server has started without its files. They still hold what was durable, and no write is in flight.</summary>
+    /// <summary>
+    /// Records that the server has started without its files. The files still contain the durable entries, and no write is in flight.
+    /// </summary>
     public void SetAside()
     {
         Truncate(Durable);

@@ -57,7 +57,7 @@ internal sealed class WorldRules(SimulatedWorld world)
         CheckEpochs(server);
     }
 
-    /// <summary>A server has started without using its snapshots and logs. It keeps its epochs.</summary>
+    /// <summary>Checks a server that has started without using its snapshots and logs. It must keep its epochs.</summary>
     public void StartedWithoutFiles(SimulatedServer server, string reason)
     {
         Integrity.StartedWithoutFiles(server, reason);

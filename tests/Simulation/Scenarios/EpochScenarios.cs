@@ -82,7 +82,7 @@ internal static class EpochScenarios
         Adapt = static plan => plan with { Observers = 2 },
     };
 
-    /// <summary>Fails if observers stand in for a follower that has voted but cannot store its promise.</summary>
+    /// <summary>Fails if observers count in place of a follower that has voted but cannot save the new epoch.</summary>
     public static readonly Scenario HungFollowerAndObservers = new("Observers do not replace a follower whose disk hangs", static stage =>
     {
         stage.Begin();

@@ -23,7 +23,7 @@ internal static class FailoverScenarios
         stage.Kill(5);
     });
 
-    /// <summary>Fails if the only member that hears a quorum votes for one that does not.</summary>
+    /// <summary>Fails if the only member that can reach a quorum votes for a member that cannot.</summary>
     public static readonly Scenario Star = Timed("Only one of five members reaches all the others", voters: 5, seconds: 10, static stage =>
     {
         for (long one = 2; one <= 5; one++)

@@ -95,7 +95,7 @@ internal static class HistoryScenarios
             stage.Until("it has proposed in vain", () => server.Shadow.Durable.Value > committed + 2 || !server.IsServing);
             stage.Until("it gives up", () => !server.IsServing);
 
-            // After a restart, its tree includes the uncommitted entries, and so does the snapshot.
+            // After a restart, the server's tree includes the uncommitted entries, and so does the snapshot.
             stage.Kill(lonely);
             stage.Start(lonely);
             server.BeginSnapshot();

@@ -4,7 +4,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios in which members must tell whether two histories are the same one.</summary>
+/// <summary>Scenarios in which members must distinguish two similar histories.</summary>
 internal static class IdentityScenarios
 {
     /// <summary>Fails if an identity counts before it is committed, because the first leader is then refused as foreign.</summary>
@@ -34,8 +34,8 @@ internal static class IdentityScenarios
     };
 
     /// <summary>
-    /// Fails if two epochs with the same number are not told apart. The run and its twin leave the first epoch at the same transaction and
-    /// begin the second at different times. The twin commits less, so by its zxids alone its history looks like a prefix.
+    /// Fails if two epochs with the same number are confused. Two runs with the same seed end the first epoch at the same transaction and
+    /// begin the second at different times. The second run commits less, so by its zxids alone its history looks like a prefix.
     /// </summary>
     public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static stage =>
     {

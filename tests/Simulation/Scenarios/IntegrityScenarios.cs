@@ -26,8 +26,8 @@ internal static class IntegrityScenarios
     };
 
     /// <summary>
-    /// Fails if a member gives up committed writes because the majority was restored from older disks. A twin of the run, with the same seed,
-    /// shares its first part and goes on to commit the writes that the majority never sees.
+    /// Fails if a member discards committed writes because the majority was restored from older disks. A second run with the same seed
+    /// starts identically and then commits the writes that the majority never sees.
     /// </summary>
     public static readonly Scenario RestoredMajority = new("Two members are restored from backups, and the third has newer writes", static stage =>
     {
@@ -85,7 +85,7 @@ internal static class IntegrityScenarios
         Marks = ["member-repaired", "crash-in-disk-operation"],
     };
 
-    /// <summary>Fails if a member makes room in its quarantine folder by itself.</summary>
+    /// <summary>Fails if a member deletes files from its full quarantine folder.</summary>
     public static readonly Scenario FullQuarantine = new("A member stays out while its quarantine folder is full", static stage =>
     {
         stage.Begin();
@@ -128,7 +128,7 @@ internal static class IntegrityScenarios
         Marks = ["started-without-files", "member-repaired"],
     };
 
-    /// <summary>Fails if a tree that differs stays in service, or if a healthy member gives up its own.</summary>
+    /// <summary>Fails if a diverged tree stays in service, or if a healthy member discards its tree.</summary>
     public static readonly Scenario Diverged = new("The tree of a follower diverges, and then that of the leader", static stage =>
     {
         stage.Cast(0, 4, 0, Deed.Create, Deed.SetData, Deed.Delete);

@@ -12,7 +12,7 @@ internal sealed class Operator(Stage stage)
 
     private readonly Chance _chance = new(stage.World.Plan.Seed ^ 0x0BE7);
 
-    /// <summary>Stops all members when each serving one has the whole history, so that any of them can be kept.</summary>
+    /// <summary>Stops all members once every serving member has the whole history, so that any member's data can be kept.</summary>
     public void StopAll()
     {
         SimulatedServer[] serving = [.. stage.World.Servers.Where(static server => server.IsServing)];

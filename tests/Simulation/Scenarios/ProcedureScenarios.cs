@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>The procedures of docs/repair.md. The seed chooses the order in which the members start, and which of them restart.</summary>
 internal static class ProcedureScenarios
 {
-    /// <summary>Fails if the rejected history leads, or is mixed with the leader's.</summary>
+    /// <summary>Fails if the member with the discarded history leads, or if that history is mixed with the leader's.</summary>
     public static readonly Scenario KeepLeadersHistory = new("An operator keeps the leader's history", static stage =>
     {
         Operator user = new(stage);
@@ -56,7 +56,7 @@ internal static class ProcedureScenarios
         Marks = ["started-without-files", "member-repaired"],
     };
 
-    /// <summary>Fails if a tree that contradicts its log leads, and spreads to the empty member.</summary>
+    /// <summary>Fails if a member whose tree contradicts its log becomes the leader and copies that tree to the empty member.</summary>
     public static readonly Scenario WrongTreeOnDisk = new("An operator starts an empty member beside one with a wrong tree", static stage =>
     {
         Operator user = new(stage);
@@ -73,7 +73,9 @@ internal static class ProcedureScenarios
         Marks = ["started-without-files", "member-repaired"],
     };
 
-    /// <summary>Fails if a wrong tree and its copy outvote the correct one, or if their digests cost that one its vote.</summary>
+    /// <summary>
+    /// Fails if a wrong tree and its copy outvote the correct tree, or if the member with the correct tree loses its vote.
+    /// </summary>
     public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static stage =>
     {
         Operator user = new(stage);
@@ -108,7 +110,9 @@ internal static class ProcedureScenarios
         Marks = ["DigestsDisagree"],
     };
 
-    /// <summary>Fails if empty members elect a leader beside the only copy, or while the operator restarts its member.</summary>
+    /// <summary>
+    /// Fails if empty members elect a leader without the only member that has data, even while the operator restarts that member.
+    /// </summary>
     public static readonly Scenario OnlyCopy = new("An operator starts two empty members beside the only copy", static stage =>
     {
         Operator user = new(stage);
@@ -172,8 +176,8 @@ internal static class ProcedureScenarios
         [KeepLeadersHistory, KeepOneHistory, TooManyDamaged, WrongTreeOnDisk, CopyOfWrongTree, OnlyCopy, KeptOut];
 
     /// <summary>
-    /// Starts server 1 with a history that has diverged from the ensemble's and would win an election against it. A twin of the run, with
-    /// the same seed, writes that history. Its last epoch number equals or exceeds the ensemble's.
+    /// Starts server 1 with a history that has diverged from the ensemble's and would win an election against it. A second run with the
+    /// same seed writes that history. Its last epoch number equals or exceeds the ensemble's.
     /// </summary>
     private static void StartOnFork(Stage stage)
     {

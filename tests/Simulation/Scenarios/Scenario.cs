@@ -1,7 +1,7 @@
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>A scripted sequence of faults. It runs with any seed, which determines everything that the script does not.</summary>
-/// <param name="Name">What happens, as a sentence.</param>
+/// <param name="Name">A one-sentence description.</param>
 /// <param name="Play">The script. The usual final checks follow it: healing, progress and comparison.</param>
 internal sealed record Scenario(string Name, Action<Stage> Play)
 {

@@ -76,7 +76,7 @@ internal static class ServiceScenarios
         {
             stage.MakeLead(1 + (i % 3));
 
-            // Longer than any session timeout.
+            // Wait longer than any session timeout.
             stage.Pass(25);
             foreach (long id in sessions)
             {
@@ -107,7 +107,10 @@ internal static class ServiceScenarios
         Marks = ["session-reattached", "watches-set-again", "missed-event-told"],
     };
 
-    /// <summary>Fails if a follower that lags admits a client that has seen more. A local session needs no transaction to catch it up.</summary>
+    /// <summary>
+    /// Fails if a follower that lags accepts a client that has seen a later zxid. Opening a local session needs no transaction, so it does
+    /// not make the follower catch up.
+    /// </summary>
     public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower whose disk lags", static stage =>
     {
         stage.Cast(0, 4, 0, Deed.Create, Deed.SetData, Deed.GetData, Deed.Move);
@@ -156,7 +159,7 @@ internal static class ServiceScenarios
             foreach (SimulatedClient client in stage.World.Clients)
                 client.LoseConnection();
 
-            // Longer than any client's read timeout, so all clients have reconnected by then.
+            // Wait longer than any client's read timeout, so that all clients have reconnected by then.
             stage.Pass(15);
             stage.UntilAllServe();
             long former = stage.Leader;

@@ -8,7 +8,7 @@ internal static class SessionScenarios
 {
     /// <summary>
     /// Fails if a session can own more ephemerals than its close transaction can list. No follower could read that entry, so the leader
-    /// would lose them all (ZOOKEEPER-4306).
+    /// would lose all its followers (ZOOKEEPER-4306).
     /// </summary>
     public static readonly Scenario FullSessions = new("Sessions own as much as their ends can list, and end", static stage =>
     {
@@ -47,7 +47,7 @@ internal static class SessionScenarios
                 watcher.ReadsFrom = until;
             stage.World.RunUntil(until - 1);
 
-            // Their unsent output is lost with their connections.
+            // The watchers' unsent output is lost with their connections.
             foreach (SimulatedClient watcher in stage.World.Clients.AsSpan(0, i % 3 == 0 ? 4 : 0))
                 watcher.LoseConnection();
         }
@@ -82,7 +82,7 @@ internal static class SessionScenarios
         stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
         for (int i = 0; i < 8; i++)
         {
-            // Longer than a client waits for a handshake response, so that its next handshake is logged in a later batch.
+            // The delay is longer than a client waits for a handshake response, so that its next handshake is logged in a later batch.
             HangDisks(stage, 5);
             foreach (SimulatedClient client in stage.World.Clients)
                 client.LoseConnection();

@@ -43,7 +43,7 @@ internal sealed class LockClient
 
     private string Path => $"{Parent}/{_link.Id}";
 
-    /// <summary>Takes the reply from the connection. It must not show anything that is not durable.</summary>
+    /// <summary>Takes the reply from the connection. The reply must not show a transaction that is not durable.</summary>
     public void Receive()
     {
         if (_link.Output.Length == 0)

@@ -61,7 +61,7 @@ internal sealed record ElectionOptions
 /// <param name="Agreed">The last zxid that this server knows to be committed, or zero.</param>
 internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid LastZxid, long CurrentEpoch, Zxid Agreed = default)
 {
-    /// <summary>Whether this server supports other candidates but is none itself.</summary>
+    /// <summary>Whether this server votes for other candidates but is not a candidate itself.</summary>
     public bool OnlyVotes { get; init; }
 
     /// <summary>

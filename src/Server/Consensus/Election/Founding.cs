@@ -27,11 +27,11 @@ internal sealed class Founding(int timeout)
             || IdentityView.Parse(notification.Extension).TreeAt > Zxid.Zero;
     }
 
-    /// <summary>An election begins. Only the first one waits for silent voters, so that new rounds cannot prolong the wait.</summary>
+    /// <summary>Starts an election. Only the first election waits for silent voters, so that new rounds cannot prolong the wait.</summary>
     public void Begin(long now) => _silenceEndsAt ??= now + timeout;
 
-    /// <summary>Takes a listed member's notification.</summary>
-    /// <returns>Whether it says anything new.</returns>
+    /// <summary>Records a listed member's notification.</summary>
+    /// <returns>Whether the member's recorded state has changed.</returns>
     public bool Hear(long sender, in ElectionNotification notification)
     {
         bool hasHistory = ShowsHistory(notification);
@@ -44,7 +44,10 @@ internal sealed class Founding(int timeout)
     public long? FindObstacle(in Vote vote) =>
         IsEmpty(vote) && _hasHistory.IndexOfValue(true) is >= 0 and var index ? _hasHistory.GetKeyAtIndex(index) : null;
 
-    /// <summary>When a vote can win at the earliest, given the other voters that may be reachable. It speaks for its own candidate.</summary>
+    /// <summary>
+    /// The earliest time at which a vote can win, given the other voters that may be reachable. The vote itself shows its candidate's
+    /// state.
+    /// </summary>
     public long EarliestEnd(Vote vote, IEnumerable<long> reachable) =>
         IsEmpty(vote) && reachable.Any(voter => voter != vote.Leader && !_hasHistory.ContainsKey(voter)) ? _silenceEndsAt ?? 0 : 0;
 }

@@ -17,7 +17,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private readonly SearchProgress _search = new(options.MyId, options.Timeout);
     private readonly Founding _founding = new(options.Timeout);
 
-    // The vote of a server that says that it leads, which no quorum has confirmed to this server.
+    // The vote of a server that reports itself as leading, while this server has seen no quorum for it.
     private Vote? _unconfirmed;
 
     // When each server was last sent the current vote as an answer.
@@ -115,7 +115,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         if (!IsRunning || !Electorate.IsVoter(sender))
             return;
 
-        // Before the count, so that a server that hears a quorum again competes with this vote.
+        // Record the sender before counting, so that this server can resume its candidacy and compete with the vote.
         NoteSender(sender, now);
         if (!IsRunning)
             return;
@@ -125,7 +125,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         else if (notification.State == PeerState.Looking && notification.Leader == Vote.Nobody)
             CatchUp(sender, notification, now);
 
-        // And after it, because the vote may have started a new round.
+        // Record the sender again, because the vote may have started a new round.
         _search.Hear(sender, Electorate);
         NoteUnconfirmed(sender, notification);
         FollowUnconfirmed();
@@ -144,7 +144,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>Sends this server's state and vote to another server.</summary>
     public void Announce(long server) => Outbox.Add(new OutgoingNotification(server, ElectionAnswer.To(this, server)));
 
-    /// <summary>This server has won and has failed to establish itself. It is not a candidate at the start of the next election.</summary>
+    /// <summary>
+    /// Records that this server won but failed to establish itself. It is not a candidate at the start of the next election.
+    /// </summary>
     public void FailToLead() => _search.FailToLead();
 
     /// <summary>
@@ -372,7 +374,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// TryJoin an existing leader, if a quorum reports it and it reports itself as leading. If the reported leader is this server, it must be
+    /// Joins an existing leader, if a quorum reports it and it reports itself as leading. If the reported leader is this server, it must be
     /// in that round, which rules out most restarts. A restarted server can reach the same round again, so it must also have a vote, which
     /// a lost disk rules out.
     /// </summary>

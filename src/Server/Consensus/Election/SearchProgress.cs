@@ -44,10 +44,10 @@ internal sealed class SearchProgress(long myId, int timeout)
             (IsIsolated, _isolatedAt) = (false, Never);
     }
 
-    /// <summary>This server has won an election and has given up before it was established.</summary>
+    /// <summary>Records that this server won an election but stepped down before it was established.</summary>
     public void FailToLead() => _hasFailedToLead = timeout > 0;
 
-    /// <summary>This server is part of an established ensemble.</summary>
+    /// <summary>Records that this server has joined an established ensemble.</summary>
     public void Succeed() => (_hasFailedToLead, IsIsolated) = (false, false);
 
     /// <summary>Applies the timeouts that have expired.</summary>

@@ -6,7 +6,8 @@ namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
 /// The leader's comparison of all trees at one zxid, held when a member joins or sees a mismatch. A member that differs from a quorum must
-/// resynchronize. Without a quorum for one digest, no member does. A copy only repeats its source, so it counts in no such quorum.
+/// resynchronize. Without a quorum for one digest, no member does. A tree that was copied from another member's snapshot does not count
+/// toward that quorum.
 /// </summary>
 internal sealed class DigestAudit(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, DigestProbe digests,
@@ -21,10 +22,10 @@ internal sealed class DigestAudit(
     private bool _hasNewcomer;
     private bool _hasMismatch;
 
-    /// <summary>A learner has begun to serve.</summary>
+    /// <summary>Schedules a comparison, because a learner has begun to serve.</summary>
     public void Joined(LearnerProgress learner) => _hasNewcomer |= learner.IsExtended;
 
-    /// <summary>Takes a learner's digest or its report of a mismatch.</summary>
+    /// <summary>Handles a learner's digest or its report of a mismatch.</summary>
     /// <exception cref="JuteFormatException">The packet is malformed.</exception>
     public void Receive(LearnerProgress learner, in QuorumPacketView packet)
     {
@@ -56,7 +57,7 @@ internal sealed class DigestAudit(
         return null;
     }
 
-    /// <summary>The reason that a member gives when it resynchronizes.</summary>
+    /// <summary>The reason that a member logs when it resynchronizes.</summary>
     public static string Explain(Zxid at) => $"its tree at {at} differs from the tree on which a quorum agrees";
 
     private void Start()
@@ -114,7 +115,7 @@ internal sealed class DigestAudit(
         return true;
     }
 
-    /// <summary>If no voter has another tree, a copy repeats no side of a difference, and is a witness of later ones.</summary>
+    /// <summary>If all voters have the same tree, the copies are confirmed and count in later comparisons.</summary>
     private void ConfirmCopies()
     {
         if (_copies.Count == 0 || !election.Electorate.Voters.All(_answers.ContainsKey))

@@ -19,7 +19,7 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     /// <summary>Whether a mismatch was seen since a digest was last asked for.</summary>
     public bool HasMismatch { get; private set; }
 
-    /// <summary>Input: the tree is at a zxid.</summary>
+    /// <summary>Records the tree's digest after it has applied a zxid.</summary>
     public void Applied(Zxid zxid, ulong digest)
     {
         _tree = (zxid, digest);
@@ -27,7 +27,7 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
             Reply(digest);
     }
 
-    /// <summary>Input: the tree does not match the digest in a transaction.</summary>
+    /// <summary>Reports that the tree does not match the digest in a transaction.</summary>
     public void Mismatch()
     {
         HasMismatch = true;

@@ -45,10 +45,10 @@ internal sealed class EpochGaps
 
     /// <summary>Adds the start of an epoch.</summary>
     /// <param name="after">The last transaction before the epoch.</param>
-    /// <param name="time">The time in the epoch's first transaction. It tells two epochs with the same number apart.</param>
+    /// <param name="time">The time in the epoch's first transaction. It distinguishes two epochs with the same number.</param>
     public EpochGaps With(Zxid after, int epoch, long time = 0) => new(_gaps.Prepend(new Gap(after, epoch, unchecked((int)time))));
 
-    /// <summary>Adds what another member knows of the same history.</summary>
+    /// <summary>Adds the gaps that another member has recorded for the same history.</summary>
     public EpochGaps With(EpochGaps other) => new(other._gaps.Concat(_gaps));
 
     /// <summary>The gaps of a history that was shortened to end in an epoch.</summary>
@@ -72,7 +72,7 @@ internal sealed class EpochGaps
     /// </summary>
     public Zxid? FindFork(EpochGaps other) => FindSkipOfAny(other) ?? other.FindSkipOfAny(this) ?? FindOtherStart(other);
 
-    /// <summary>Whether the history is known to contain a zxid, because it goes on to the end of that epoch.</summary>
+    /// <summary>Whether the history is known to contain a zxid, because a later gap shows where that epoch ends.</summary>
     public bool Contains(Zxid zxid) => Array.Exists(_gaps, gap => gap.After.Epoch == zxid.Epoch && gap.After >= zxid);
 
     // A zxid with the counter 0 is the start of an epoch, and no transaction.

@@ -23,7 +23,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <summary>The epoch in which a DIFF or TRUNC failed, so that the next attempt asks for a snapshot; otherwise 0.</summary>
     public int SnapshotWantedIn { get; set; }
 
-    /// <summary>What this member's tree says about the ensemble.</summary>
+    /// <summary>The ensemble identity in this member's tree.</summary>
     public IdentityView Identity => _identity with { IsCommitted = _identity.Id != Guid.Empty && _identity.ChosenAt <= history.Agreed };
 
     /// <summary>Where the committed history changes its epoch.</summary>
@@ -36,8 +36,8 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     public bool MayDiscard { get; set; } = start.MayDiscard;
 
     /// <summary>
-    /// The record of a history that an operator has given up. It does not bind this member, but stays on disk until a snapshot replaces
-    /// that history, so that the operator can take the decision back.
+    /// The commit record of a history that an operator has discarded. The member ignores the record but keeps it on disk until a snapshot
+    /// replaces that history, so that the operator can undo the decision.
     /// </summary>
     public CommitRecord? Rejected { get; set; } = start.Rejected;
 
@@ -69,22 +69,24 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <summary>Adds or removes a trait.</summary>
     public void Set(HistoryTraits trait, bool isSet) => _traits = isSet ? _traits | trait : _traits & ~trait;
 
-    /// <summary>Input: the tree has changed. A damaged member starts with an empty tree, which says less than its record.</summary>
+    /// <summary>
+    /// Records the tree's identity. A damaged member starts with an empty tree, so it keeps the identity from its commit record.
+    /// </summary>
     public void See(in IdentityView tree)
     {
-        // A tree whose identity a client has overwritten says nothing, so the member keeps what it knows.
+        // If a client has overwritten the identity znode, the member keeps the identity that it already knows.
         if (tree.IsKnown ? !IsSuspect || tree.TreeAt != Zxid.Zero : !IsSuspect && !Identity.IsCommitted)
             _identity = tree;
     }
 
-    /// <summary>A committed transaction follows another one. Its time is the one in its header.</summary>
+    /// <summary>Records a gap if a committed transaction starts a new epoch. The time comes from the transaction's header.</summary>
     public void Delivered(Zxid previous, Zxid next, long time)
     {
         if (next.Epoch != previous.Epoch)
             Gaps = Gaps.With(previous, next.Epoch, time);
     }
 
-    /// <summary>This member now has the history of a leader that knows these gaps.</summary>
+    /// <summary>Adds the epoch gaps of the leader with which this member has synchronized.</summary>
     public void Adopt(EpochGaps gaps) => Gaps = Gaps.With(gaps);
 
     /// <summary>Orders the local files to be kept when they are replaced. If the member restarts before that, it has no vote.</summary>
@@ -94,7 +96,10 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
         context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.Suspect, context.Outbox.Log.Entries.Count, Reason: reason));
     }
 
-    /// <summary>A leader's snapshot has replaced the local files. Its file has the digest of the tree that was written.</summary>
+    /// <summary>
+    /// Records that a leader's snapshot has replaced the local files. The snapshot file contains its tree's digest, so it counts as a
+    /// match.
+    /// </summary>
     public void Replaced(Zxid snapshot)
     {
         if (IsSuspect)

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>What one tree says about the identity of its ensemble. The default value says nothing and contradicts nothing.</summary>
-/// <param name="IsKnown">Whether the tree says anything. It does not if a client has overwritten the identity.</param>
+/// <summary>The ensemble identity that one tree contains. The default value is unknown and conflicts with no other identity.</summary>
+/// <param name="IsKnown">False if the identity is unknown, for example because a client has overwritten it.</param>
 /// <param name="Id">The identity, or <see cref="Guid.Empty"/> if the tree has none yet.</param>
 /// <param name="ChosenAt">The transaction that chose the identity.</param>
 /// <param name="TreeAt">The last transaction in the tree.</param>
@@ -16,14 +16,14 @@ internal readonly record struct IdentityView(bool IsKnown, Guid Id, Zxid ChosenA
     /// <summary>Names the ensemble in a message.</summary>
     public string Name => Id == Guid.Empty ? "an ensemble without an identity" : $"ensemble {Id:N}";
 
-    /// <summary>Reads the result of <see cref="Format"/>. Any other text says nothing.</summary>
+    /// <summary>Reads the result of <see cref="Format"/>. Any other text is read as an unknown identity.</summary>
     public static IdentityView Parse(string? text) =>
         text?.Split(' ', 6) is [Prefix, var id, var chosen, var tree, var state, ..]
         && Guid.TryParseExact(id, "N", out Guid parsed) && TryParse(chosen, out Zxid chosenAt) && TryParse(tree, out Zxid treeAt)
             ? new IdentityView(IsKnown: true, parsed, chosenAt, treeAt, state == "committed" && parsed != Guid.Empty)
             : default;
 
-    /// <summary>The view as it is sent to other members; null if it says nothing.</summary>
+    /// <summary>The view as it is sent to other members; null if the identity is unknown.</summary>
     public string? Format() => IsKnown
         ? string.Create(
             CultureInfo.InvariantCulture, $"{Prefix} {Id:N} {ChosenAt.Value:x} {TreeAt.Value:x} {(IsCommitted ? "committed" : "open")}")
@@ -32,7 +32,7 @@ internal readonly record struct IdentityView(bool IsKnown, Guid Id, Zxid ChosenA
     /// <summary>Whether the two trees cannot come from the same history.</summary>
     public bool Contradicts(in IdentityView other) => Excludes(other) || other.Excludes(this);
 
-    // A tree that is only behind has not reached the transaction yet. One that has passed it must show its result.
+    // A tree may lack the identity only if it has not yet applied the transaction that chose it.
     private bool Excludes(in IdentityView other) =>
         IsCommitted && other.IsKnown && other.Id != Id && (other.IsCommitted || other.TreeAt >= ChosenAt);
 

@@ -41,10 +41,10 @@ internal static class IntegrityPackets
     }
 }
 
-/// <summary>What a leader tells a learner about its history, so that the learner can stay out before it changes anything.</summary>
+/// <summary>A leader's summary of its history, which lets a learner refuse the leader before changing any local data.</summary>
 /// <param name="Epoch">The leader's epoch once it is established; 0 before.</param>
 /// <param name="Last">The end of its history.</param>
-/// <param name="Identity">What its tree says about the ensemble.</param>
+/// <param name="Identity">The ensemble identity in the leader's tree.</param>
 /// <param name="Gaps">Where its history changes the epoch.</param>
 internal sealed record LeaderHistory(int Epoch, Zxid Last, IdentityView Identity, EpochGaps Gaps)
 {

@@ -13,12 +13,12 @@ internal sealed class LeaderCheck(
 {
     private const string Foreign = "it has the data of another ensemble";
 
-    /// <summary>What the leader knows of its history. Apache ZooKeeper and release 0.1.0 say nothing.</summary>
+    /// <summary>The epoch gaps in the leader's history. Apache ZooKeeper and release 0.1.0 send none.</summary>
     public EpochGaps Gaps { get; private set; } = EpochGaps.None;
 
     private Zxid Agreed => log.History.Agreed;
 
-    /// <summary>The leader has described its history.</summary>
+    /// <summary>Checks the leader's summary of its history.</summary>
     public string? CheckHistory(LeaderHistory history)
     {
         Gaps = history.Gaps;
@@ -35,7 +35,7 @@ internal sealed class LeaderCheck(
         if ((Gaps.FindFork(guard.Gaps) ?? Gaps.FindSkip(Agreed)) is { } end)
             return Lacks(end);
 
-        // A winner that is behind and not established yet is part of a normal election. It will not get a quorum.
+        // An election winner that is behind and not yet established needs no refusal, because it will not get a quorum.
         if (history.Epoch == 0)
             return null;
         if (history.Epoch >= log.Epochs.Current)
@@ -50,10 +50,10 @@ internal sealed class LeaderCheck(
             $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
     }
 
-    /// <summary>The learner is about to ask for the history.</summary>
+    /// <summary>Checks that the quarantine folder can take suspect files, before the learner requests the history.</summary>
     public string? CheckRoom() => guard.IsSuspect ? RequireQuarantine() : null;
 
-    /// <summary>The leader begins to send a snapshot, which will replace all local files.</summary>
+    /// <summary>Checks the start of the leader's snapshot, which will replace all local files.</summary>
     public string? CheckSnapshot(Zxid zxid)
     {
         // Only a standalone server writes in epoch 0, and no other member has that data unless the ensemble has grown from it.
@@ -62,7 +62,7 @@ internal sealed class LeaderCheck(
         return MayHoldOnlyCopy ? RequireQuarantine() : null;
     }
 
-    /// <summary>The snapshot is loaded, and says this about its ensemble.</summary>
+    /// <summary>Checks the ensemble identity in the loaded snapshot.</summary>
     public string? CheckTree(in IdentityView tree)
     {
         if (!guard.IsForeign(leader, tree))
@@ -72,15 +72,15 @@ internal sealed class LeaderCheck(
         return StayOut(Foreign);
     }
 
-    /// <summary>The leader has sent all of its history.</summary>
+    /// <summary>Checks the leader's complete history.</summary>
     /// <param name="end">The last committed transaction in it.</param>
-    /// <param name="openCut">Where it wants the log truncated, if it has not sent the committed transactions after that again.</param>
+    /// <param name="openCut">The requested truncation point, if the leader has not resent the committed transactions after it.</param>
     public string? CheckEnd(Zxid end, Zxid? openCut) => openCut is { } cut ? Lacks(cut) : end < Agreed ? Lacks(end) : null;
 
-    /// <summary>The snapshot is about to replace the local files.</summary>
+    /// <summary>Prepares for the snapshot to replace the local files.</summary>
     public void BeforeInstallation()
     {
-        // Recorded this early, so that a crash right after the installation does not turn the copy into a witness.
+        // Set the trait first. Otherwise, after a crash, the copied tree could count as an independent vote in a digest comparison.
         guard.Set(HistoryTraits.Copy, isSet: true);
         if (MayHoldOnlyCopy)
             guard.Suspect($"the leader lacks transaction {log.History.Last}, and nothing records whether it was committed");
@@ -111,7 +111,7 @@ internal sealed class LeaderCheck(
         return ReportRefusal(why);
     }
 
-    // Only this report tells the operator that accept-data-loss gives up the history, so only it selects that meaning.
+    // Only this report warns the operator that accept-data-loss discards the history, so only this path enables that effect.
     private string ReportRefusal(string why)
     {
         context.Report(PeerTraceKind.LeaderRefused, leader, why);

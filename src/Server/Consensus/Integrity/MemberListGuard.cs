@@ -49,8 +49,8 @@ internal sealed class MemberListGuard(
     }
 
     /// <summary>
-    /// A server has the data of another ensemble. If it is one of this member's voters and has a leader, that ensemble was founded at these
-    /// addresses while this one was down. Only one of the two may serve, and the other one already does.
+    /// Handles a server with the data of another ensemble. If that server is one of this member's voters and has a leader, that ensemble
+    /// was founded at these addresses while this one was down. Only one ensemble may serve, so this member stops using its history.
     /// </summary>
     public void HearForeign(long sid, bool hasLeader)
     {

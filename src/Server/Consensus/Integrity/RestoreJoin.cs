@@ -15,7 +15,9 @@ internal sealed class RestoreJoin(
     /// <summary>Whether the member has not synchronized with a leader since it was joined.</summary>
     public bool IsPending => log.Epochs.Current == epoch;
 
-    /// <summary>Whether the member is in an election without a vote, because it has not heard the restored member.</summary>
+    /// <summary>
+    /// Whether the member is in an election without a vote, because it has received no candidacy from the restored member.
+    /// </summary>
     public bool IsWaiting =>
         IsPending && guard is { IsTrusted: false, IsSuspect: false } && !membership.IsObserver(context.Options)
         && context.Status is { State: PeerState.Looking, IsResting: false };

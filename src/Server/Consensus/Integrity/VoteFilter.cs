@@ -23,7 +23,7 @@ internal sealed class VoteFilter(
     // The end of each voter's history that was found to lack committed transactions.
     private readonly Dictionary<long, Zxid> _lacking = [];
 
-    // The current epoch with which each voter last stood for election.
+    // The current epoch with which each voter last voted for itself.
     private readonly Dictionary<long, long> _epochs = [];
 
     /// <inheritdoc cref="RestoreJoin"/>
@@ -61,7 +61,7 @@ internal sealed class VoteFilter(
         return !isLooking || election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
     }
 
-    /// <summary>Reports what keeps this member from electing a leader, if anything does.</summary>
+    /// <summary>Reports any condition that prevents this member from electing a leader.</summary>
     /// <param name="waited">The time in the current role, in milliseconds.</param>
     public void ReportObstacles(long waited)
     {
@@ -99,7 +99,9 @@ internal sealed class VoteFilter(
     /// <summary>Ignores votes for the election winner until its history changes.</summary>
     public void Shun(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
 
-    /// <summary>The current epoch with which a voter last stood for election; 0 if it was not heard or has given up its history.</summary>
+    /// <summary>
+    /// The current epoch with which a voter last voted for itself; 0 if it has sent no such vote or has no trusted history.
+    /// </summary>
     public long EpochOf(long sid) => _epochs.GetValueOrDefault(sid);
 
     private bool IsUnfit(long candidate, Zxid last) =>

@@ -51,22 +51,22 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     /// <summary>When UPTODATE was sent. Silence before that does not count, because the learner was waiting for a quorum.</summary>
     public long ActiveSince { get; set; }
 
-    /// <summary>Whether it connected as an observer, which receives only committed entries and acknowledges none.</summary>
+    /// <summary>Whether the learner connected as an observer, which receives only committed entries and acknowledges none.</summary>
     public bool IsObserver { get; init; }
 
-    /// <summary>Whether it is a Coordination server.</summary>
+    /// <summary>Whether the learner is a Coordination server.</summary>
     public bool IsOwn { get; init; }
 
     /// <summary>Whether both sides use <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
     public bool IsExtended { get; init; }
 
-    /// <summary>The accepted epoch that it reported on connecting.</summary>
+    /// <summary>The accepted epoch that the learner reported on connecting.</summary>
     public int AcceptedEpoch { get; init; }
 
-    /// <summary>The version of its committed configuration on connecting, if it reported one.</summary>
+    /// <summary>The configuration version that the learner reported on connecting, if any.</summary>
     public long? ConfigurationVersion { get; init; }
 
-    /// <summary>The last zxid that it reported in ACKEPOCH.</summary>
+    /// <summary>The last zxid that the learner reported in ACKEPOCH.</summary>
     public Zxid Last { get; set; }
 
     /// <summary>The last entry sent before NEWLEADER. The acknowledgement of NEWLEADER covers it.</summary>
@@ -77,22 +77,22 @@ internal sealed class LearnerProgress(PeerLink link, long now)
 
     public EntryTimer Timer { get; } = new();
 
-    /// <summary>The number of its unanswered <c>sync</c> requests.</summary>
+    /// <summary>The number of the learner's unanswered <c>sync</c> requests.</summary>
     public int WaitingSyncs { get; set; }
 
     /// <summary>The size of the requests that are queued after a <c>sync</c>.</summary>
     public long HeldBytes { get; private set; }
 
-    /// <summary>The memory that its unsent output and its queued requests take.</summary>
+    /// <summary>The size of the learner's unsent output and queued requests.</summary>
     public long WaitingBytes => Link.Output.Length + (long)Link.Unsent + HeldBytes;
 
-    /// <summary>Whether it has reported that its disk has reached the reserve.</summary>
+    /// <summary>Whether the learner has reported that its disk has reached the reserve.</summary>
     public bool HasFullDisk { get; set; }
 
-    /// <summary>Whether it was last told to reject writes.</summary>
+    /// <summary>Whether the learner was last instructed to reject writes.</summary>
     public bool WasToldToRefuse { get; set; }
 
-    /// <summary>Whether it receives proposals and commits as they happen.</summary>
+    /// <summary>Whether the learner receives proposals and commits as they happen.</summary>
     public bool IsLive => Stage >= LearnerStage.AwaitingHistoryAck;
 
     private bool MustQueue => !IsOwn && WaitingSyncs > 0;

@@ -12,7 +12,7 @@ namespace Coordination.Server.Consensus.Liveness;
 internal sealed class LeaderHeartbeat(
     PeerContext context, Membership membership, LeaderElection election, Heartbeats heartbeats, LearnerMaster master, LearnerSet learners)
 {
-    // Counted in checks and not in time, so that a pause of this server cannot use it up.
+    // The grace period is counted in checks instead of time, so that a pause of this server cannot exhaust it.
     private const int ChecksWithoutQuorum = Heartbeats.PerTimeout / 2;
 
     private int _failedChecks;

@@ -31,7 +31,7 @@ internal sealed class RoleAttempts(ZabOptions options)
         ? options.InitMilliseconds
         : Math.Min(options.InitMilliseconds, Math.Max(options.ElectionTimeout, 2 * _failedMilliseconds));
 
-    /// <summary>An election has ended with a leader, which can be this server.</summary>
+    /// <summary>Starts an attempt to follow the elected leader, or to lead.</summary>
     public void Begin(long leader, long now)
     {
         if (options.ElectionTimeout == 0)
@@ -41,7 +41,7 @@ internal sealed class RoleAttempts(ZabOptions options)
         (_leader, _since) = (leader, now);
     }
 
-    /// <summary>The role is established.</summary>
+    /// <summary>Records that the role is established.</summary>
     public void Establish(long now)
     {
         _refusals = 0;
@@ -49,14 +49,16 @@ internal sealed class RoleAttempts(ZabOptions options)
             (_failedMilliseconds, _since) = (0, now);
     }
 
-    /// <summary>This member refuses a leader. The first time, another may be elected at once; after that it waits 1 to 16 seconds.</summary>
+    /// <summary>
+    /// Records a refused leader. After the first refusal the next election starts at once; after later ones it waits 1 to 16 seconds.
+    /// </summary>
     public void RefuseLeader(long now)
     {
         if (_refusals++ > 0)
             NextElectionAt = now + (1000L << Math.Min(_refusals - 2, MaxRefusalDoublings));
     }
 
-    /// <summary>The role has ended. Losing the leader right after joining it counts as a failure too.</summary>
+    /// <summary>Records the end of the role. Losing the leader right after joining it counts as a failure too.</summary>
     public void End(bool wasEstablished, long now)
     {
         if (options.ElectionTimeout == 0)

@@ -113,7 +113,7 @@ internal sealed class HistoryReceiver(
 
     public void SnapshotLoaded() => _hasSnapshot = true;
 
-    /// <summary>The log was truncated, or replaced by the snapshot.</summary>
+    /// <summary>Continues after the log was truncated or replaced by the snapshot.</summary>
     public void Truncated()
     {
         _isTruncating = false;

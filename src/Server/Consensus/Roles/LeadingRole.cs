@@ -403,7 +403,10 @@ internal sealed class LeadingRole : Role
             StepDown("too many voters are unreachable or are electing another leader");
     }
 
-    /// <summary>Commits what a quorum has fsynced. A committed reconfiguration changes the quorum, which may then have more.</summary>
+    /// <summary>
+    /// Commits the entries that a quorum has fsynced. After a reconfiguration it repeats, because the new quorum may have fsynced later
+    /// entries.
+    /// </summary>
     private void CommitAcknowledged()
     {
         while (_phase is { IsEstablished: true, HasEnded: false } && _commits.QuorumZxid is var zxid && zxid > Peer.History.Committed)
@@ -462,7 +465,7 @@ internal sealed class LeadingRole : Role
         }
     }
 
-    /// <summary>A reconfiguration that this leader inherited and committed may have removed it.</summary>
+    /// <summary>Transfers leadership if an inherited reconfiguration has removed this leader from the voters.</summary>
     private void TransferIfRemoved(bool skipsProbe)
     {
         if (!Peer.Membership.Committed.IsParticipant(Me) && _commits.ReconfigurationZxid == Zxid.Zero)

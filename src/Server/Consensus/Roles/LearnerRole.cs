@@ -220,7 +220,8 @@ internal abstract class LearnerRole : Role
             Peer.BecomeAppointed(designated, reason, isOrderly: isAnother && _leaderIsOwn);
     }
 
-    // The role has changed, so this server must reconnect. A removed observer becomes a follower without a vote, as in Apache.
+    // Whether the member list assigns this server another role, so that it must reconnect. A removed observer becomes a follower without a
+    // vote, as in Apache.
     private bool IsMisplaced => Peer.IsObserver != (State == PeerState.Observing);
 
     private void RestartDeadline() => _deadline = Peer.Now + (IsServing ? Peer.Options.SilenceMilliseconds : Peer.Options.InitMilliseconds);
