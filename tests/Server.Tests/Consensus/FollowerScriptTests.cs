@@ -324,7 +324,7 @@ public sealed class FollowerScriptTests
         link.Hears("LeaderInfo 0x200000000 00010000");
         script.HoldsDisk = true;
         link.Hears("Truncate 0x100000003");
-        script.Turn(static core => core.TruncationFailed());
+        script.FailTruncation();
         Assert.True(link.IsClosed);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
         script.HoldsDisk = false;
@@ -341,7 +341,7 @@ public sealed class FollowerScriptTests
         link.Hears("LeaderInfo 0x200000000 00010000");
         script.HoldsDisk = true;
         link.Hears("Truncate 0x100000003");
-        script.Turn(static core => core.TruncationFailed());
+        script.FailTruncation();
         script.HoldsDisk = false;
         script.Vote(from: 2, leader: 2, Z(1, 5), epoch: 1);
         ScriptLink again = script.Reaches();
@@ -356,7 +356,7 @@ public sealed class FollowerScriptTests
         link.Hears("LeaderInfo 0x200000000 00010000");
         script.HoldsDisk = true;
         link.Hears("Truncate 0x100000003");
-        script.Turn(static core => core.TruncationFailed());
+        script.FailTruncation();
         script.Vote(from: 2, leader: 1, Z(1, 5), epoch: 1);
         ScriptLink learner = script.Comes(isOwn: false, sid: 2, accepted: 2);
         Assert.Equal(3, script.DiskOrders[^1].AcceptedEpoch);

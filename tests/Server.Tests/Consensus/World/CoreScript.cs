@@ -95,6 +95,13 @@ internal sealed class CoreScript : IPeerEvents
         }
     }
 
+    /// <summary>Completes the held truncation as failed.</summary>
+    public void FailTruncation()
+    {
+        Assert.Equal(1, _held.RemoveAll(static order => order.Kind == DiskOrderKind.Truncate));
+        Turn(static core => core.TruncationFailed());
+    }
+
     public void Advance(long milliseconds)
     {
         for (long end = Now + milliseconds; Now < end;)
