@@ -60,21 +60,15 @@ internal sealed class Replica : IPeerEvents
         _syncs = new SyncTracker(_context, _applied, _serving, _learnerWrites);
         _learnerRequests = new LearnerRequests(_context, _applied, _serving, _sessions, owners, _proposer, _syncs);
 
-        _pendingHandshakes = new PendingHandshakes(_context, _applied, _serving, _connections, _replies, _sessions, _learnerWrites);
-        var handshakes = new HandshakeHandler(
-            _context, _applied, _serving, _connections, _sessions, owners, _proposer, _learnerWrites, writes, _syncs, _pendingHandshakes);
+        _pendingHandshakes = new PendingHandshakes(_context, _applied, _serving, _connections, _replies, _sessions, _learnerWrites, _syncs);
+        var handshakes = new HandshakeHandler(_context, _applied, _serving, _connections, _sessions, owners, writes, _pendingHandshakes);
         _dispatcher = new RequestDispatcher(_context, _applied, _serving, _connections, _replies, _sessions, writes, _syncs);
-        _unfinished = new UnfinishedRequests(
-            _serving, _connections, _sessions, owners, _proposer, _learnerWrites, writes, _syncs, _learnerRequests, _pendingHandshakes,
-            handshakes);
-        _gate = new ClientGate(
-            _context, _applied, _serving, _connections, _sessions, handshakes, _dispatcher, _unfinished, membership?.HoldMilliseconds ?? 0);
+        _unfinished = new UnfinishedRequests(_context, _serving, _connections, _sessions, writes, _syncs, handshakes);
+        _gate = new ClientGate(_context, _applied, _serving, _connections, _sessions, handshakes, _dispatcher, _unfinished);
 
-        var applier = new TransactionApplier(
-            _context, _applied, _serving, _connections, _replies, local, owners, _proposer, _learnerWrites, _learnerRequests, handshakes,
-            _dispatcher);
-        _delivery = new CommitDelivery(
-            _context, _applied, _proposer, _learnerWrites, _syncs, _learnerRequests, handshakes, _dispatcher, _unfinished, applier);
+        var applier = new TransactionApplier(_context, _applied, _connections, _replies, local, _proposer, handshakes, _dispatcher);
+        var syncResponder = new SyncResponder(_syncs, _learnerRequests, handshakes, _dispatcher);
+        _delivery = new CommitDelivery(_context, _applied, _proposer, _learnerWrites, syncResponder, _unfinished, applier);
         _housekeeping = new Housekeeping(_context, _applied, _serving, _connections, _sessions, _proposer);
         _delivery.DescribeTree();
     }
@@ -139,7 +133,7 @@ internal sealed class Replica : IPeerEvents
     /// The size of this server's own clients' unanswered requests. The runtime stops reading above a limit, so a slow disk or quorum slows
     /// the writers.
     /// </summary>
-    public long BytesInFlight => _proposer.ClientBytes + _learnerWrites.Forwarded.Bytes + Statistics.WaitingBytes;
+    public long BytesInFlight => _context.InFlight.ProposedBytes + _context.InFlight.Forwarded.Bytes + Statistics.WaitingBytes;
 
     /// <summary>When <see cref="Tick"/> next has work, in monotonic milliseconds.</summary>
     public long NextTickAt
@@ -305,7 +299,7 @@ internal sealed class Replica : IPeerEvents
 
     /// <summary>Whether writes or syncs are in flight under a leader that can complete them.</summary>
     public bool HasRequestsUnderWay =>
-        IsServing && Ensemble is not null && (_learnerWrites.Forwarded.Count > 0 || _proposer.Count > 0 || _syncs.Count > 0);
+        IsServing && Ensemble is not null && (_context.InFlight.HasWrites || _context.InFlight.Syncs.Count > 0);
 
     /// <summary>
     /// Whether a delay in reading from the leader could be noticed: by a client that has a watch or waits for a write, a sync or its
@@ -313,7 +307,7 @@ internal sealed class Replica : IPeerEvents
     /// </summary>
     public bool IsAwaitingCommits =>
         !IsServing || _serving.IsLeading || _gate.AreClientsHeld || HasRequestsUnderWay || State.Watches!.Count > 0
-        || !_pendingHandshakes.IsEmpty || Ensemble!.ObserverMaster is { Count: > 0 };
+        || !_context.InFlight.Reconnects.IsEmpty || Ensemble!.ObserverMaster is { Count: > 0 };
 
     /// <summary>
     /// Ends the inputs of a turn: consensus advances, committed transactions are applied, and whatever waited for them continues. It may

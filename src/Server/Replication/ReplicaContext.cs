@@ -19,6 +19,9 @@ internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, Replica
 
     public ReplicaStatistics Statistics { get; } = statistics;
 
+    /// <summary>Replaced after each role, so do not keep a reference to it or to its collections.</summary>
+    public RequestsInFlight InFlight { get; set; } = new();
+
     /// <summary>The time of the current turn.</summary>
     public ReplicaTime Time { get; set; }
 

@@ -14,7 +14,7 @@ namespace Coordination.Server.Replication;
 /// </remarks>
 internal sealed class ClientGate(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
-    HandshakeHandler handshakes, RequestDispatcher dispatcher, UnfinishedRequests unfinished, long holdMilliseconds)
+    HandshakeHandler handshakes, RequestDispatcher dispatcher, UnfinishedRequests unfinished)
 {
     /// <summary>
     /// How long a new connection waits for a leader, in milliseconds. That outlasts an ordinary election, and leaves the client most of
@@ -35,10 +35,23 @@ internal sealed class ClientGate(
 
     public long NextTickAt => serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom));
 
+    /// <summary>
+    /// How long clients stay connected without a leader, which is longer than a failover. The total must not exceed <c>syncLimit</c>
+    /// ticks, and a leader needs one tick to notice that it has lost its quorum.
+    /// </summary>
+    private long HoldMilliseconds
+    {
+        get
+        {
+            ZabOptions options = context.Ensemble!.Options;
+            return Math.Max(options.Tick, options.SyncMilliseconds - options.Tick);
+        }
+    }
+
     /// <summary>Starts the timers of a member that has just started and has no leader yet.</summary>
     public void Start()
     {
-        _holdUntil = context.Now + holdMilliseconds;
+        _holdUntil = context.Now + HoldMilliseconds;
         RescheduleReadOnly();
     }
 
@@ -87,7 +100,7 @@ internal sealed class ClientGate(
     /// <summary>The member has lost its role.</summary>
     public void Pause(in PeerStatus status)
     {
-        _holdUntil = context.Now + holdMilliseconds;
+        _holdUntil = context.Now + HoldMilliseconds;
         Hold();
         if (status.IsResting)
             DisconnectAll("the disk is nearly full, and other members can serve them");

@@ -6,8 +6,7 @@ namespace Coordination.Server.Replication;
 /// <summary>Decides how a handshake is answered: with a new session, by resuming an existing one, or with a rejection.</summary>
 internal sealed class HandshakeHandler(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
-    SessionOwners owners, Proposer proposer, LearnerWritePath learnerWrites, WriteRouter writes, SyncTracker syncs,
-    PendingHandshakes pending)
+    SessionOwners owners, WriteRouter writes, PendingHandshakes pending)
 {
     public void Connect(ClientLink link, in ConnectRequest request)
     {
@@ -58,6 +57,7 @@ internal sealed class HandshakeHandler(
     /// <summary>Completes the handshake whose createSession transaction has been applied. It counts as a request.</summary>
     public void SessionOpened(in Proposal proposal)
     {
+        owners.OpeningApplied(proposal.Transaction.Header.SessionId);
         if (applied.State.Sessions.TryGet(proposal.Transaction.Header.SessionId, out Session? session))
         {
             sessions.Opened(session);
@@ -96,7 +96,7 @@ internal sealed class HandshakeHandler(
         else if (applied.TryGetLiveSession(id, out Session? session))
             Resume(link, session, timeout);
         else
-            ConfirmBeforeRejecting(link, id, context.Options.Passwords.For(id), timeout);
+            pending.ConfirmBeforeRejecting(link, id, context.Options.Passwords.For(id), timeout);
     }
 
     private void Reattach(ClientLink link, long id, byte[]? password, int timeout)
@@ -122,7 +122,7 @@ internal sealed class HandshakeHandler(
         }
         else if (context.Ensemble is not null && !link.AwaitsSession)
         {
-            ConfirmBeforeRejecting(link, id, password, timeout);
+            pending.ConfirmBeforeRejecting(link, id, password, timeout);
         }
         else
         {
@@ -168,16 +168,10 @@ internal sealed class HandshakeHandler(
         Zxid until = context.Ensemble is null ? context.Peer.LastProposed : owners.Move(session.Id, context.OwnSid);
 
         // Writes from the previous connection may be in flight. A client admitted before them could miss their effect and repeat them.
-        if (proposer.Count == 0)
+        if (context.InFlight.Proposals.Count == 0)
             pending.Admit(link, session);
         else
             pending.AdmitAfter(link, session, until);
-    }
-
-    private void ConfirmBeforeRejecting(ClientLink link, long id, byte[]? password, int timeout)
-    {
-        link.Stage = LinkStage.AwaitingSession;
-        syncs.ConfirmLeader(new SessionQuery(new RevalidateRequest(id, timeout), link, password, Learner: null));
     }
 
     /// <returns>False if the session is not local to this member, or if only the leader knows how its upgrade ended.</returns>
@@ -197,7 +191,7 @@ internal sealed class HandshakeHandler(
         session.NegotiatedMilliseconds = timeout;
         sessions.Touch(session);
         context.Trace(TraceKind.SessionReattached, id, $"local, timeout {timeout} ms");
-        if (serving.IsReadOnly || (proposer.Count == 0 && learnerWrites.Forwarded.Count == 0))
+        if (serving.IsReadOnly || !context.InFlight.HasWrites)
             pending.Admit(link, session);
         else if (serving.IsLeading)
             pending.AdmitAfter(link, session, context.Peer.LastProposed);

@@ -10,23 +10,11 @@ namespace Coordination.Server.Replication;
 /// </summary>
 internal sealed class PendingHandshakes(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, ReplyWriter replies,
-    SessionTracker sessions, LearnerWritePath learnerWrites)
+    SessionTracker sessions, LearnerWritePath learnerWrites, SyncTracker syncs)
 {
     private static readonly byte[] NoPassword = new byte[SessionPassword.Size];
 
-    /// <summary>Leader: clients that wait for a zxid to be applied.</summary>
-    private readonly PriorityQueue<ClientLink, Zxid> _returning = new();
-
-    /// <summary>Learner: clients of local sessions that wait for a number of forwarded writes to be settled.</summary>
-    private readonly Queue<(long Until, ClientLink Link)> _returningLocal = new();
-
-    /// <summary>Learner: clients that wait for the leader's validation, with the number of unanswered queries for their session.</summary>
-    private readonly Dictionary<long, (Reconnect Client, int Queries)> _validating = [];
-
-    /// <summary>Learner: validated clients that wait for the zxid that was committed when the leader answered.</summary>
-    private readonly Queue<(Zxid Until, Reconnect Client)> _validated = new();
-
-    public bool IsEmpty => _returning.Count == 0 && _returningLocal.Count == 0 && _validating.Count == 0 && _validated.Count == 0;
+    private WaitingReconnects Waiting => context.InFlight.Reconnects;
 
     /// <summary>Accepts the handshake and starts serving the connection.</summary>
     public void Admit(ClientLink link, Session session)
@@ -50,24 +38,31 @@ internal sealed class PendingHandshakes(
     {
         connections.Bind(link, session);
         link.Stage = LinkStage.AwaitingSession;
-        _returning.Enqueue(link, until);
+        Waiting.Returning.Enqueue(link, until);
     }
 
     public void AdmitAfterForwarded(ClientLink link, Session session)
     {
         connections.Bind(link, session);
         link.Stage = LinkStage.AwaitingSession;
-        _returningLocal.Enqueue((learnerWrites.Forwarded.Sent, link));
+        Waiting.ReturningLocal.Enqueue((context.InFlight.Forwarded.Sent, link));
+    }
+
+    /// <summary>Leader: holds the client of an unknown session until a quorum has confirmed this leader.</summary>
+    public void ConfirmBeforeRejecting(ClientLink link, long id, byte[]? password, int timeout)
+    {
+        link.Stage = LinkStage.AwaitingSession;
+        syncs.ConfirmLeader(new SessionQuery(new RevalidateRequest(id, timeout), link, password, Learner: null));
     }
 
     /// <summary>Learner: asks the leader whether a session is alive, which also makes this member the session's owner.</summary>
     public void Revalidate(ClientLink link, long id, int timeout)
     {
-        if (_validating.TryGetValue(id, out (Reconnect Client, int Queries) earlier) && earlier.Client.Link.AwaitsSession)
+        if (Waiting.Validating.TryGetValue(id, out (Reconnect Client, int Queries) earlier) && earlier.Client.Link.AwaitsSession)
             connections.Close(earlier.Client.Link, CloseReason.SessionMovedHere);
 
         link.Stage = LinkStage.AwaitingSession;
-        _validating[id] = (new Reconnect(id, link, timeout), earlier.Queries + 1);
+        Waiting.Validating[id] = (new Reconnect(id, link, timeout), earlier.Queries + 1);
         learnerWrites.NoteMove(id, context.OwnSid);
         bool isSent = context.Ensemble!.TryAskRevalidation(new RevalidateRequest(id, timeout));
         InvariantException.Require(isSent, "Clients are being served, but there is no leader to validate their sessions.");
@@ -75,24 +70,24 @@ internal sealed class PendingHandshakes(
 
     public void Revalidated(RevalidateResponse response)
     {
-        if (!_validating.TryGetValue(response.SessionId, out (Reconnect Client, int Queries) asked))
+        if (!Waiting.Validating.TryGetValue(response.SessionId, out (Reconnect Client, int Queries) asked))
             return;
 
         // Each query may log a move. A client admitted by an earlier answer would be treated as gone when the last move is applied.
         // Apache leaders log no moves, and Apache observer masters may lose an answer.
         if (asked.Queries > 1 && serving.Status.LeaderIsOwn)
         {
-            _validating[response.SessionId] = (asked.Client, asked.Queries - 1);
+            Waiting.Validating[response.SessionId] = (asked.Client, asked.Queries - 1);
             return;
         }
 
-        _validating.Remove(response.SessionId);
+        Waiting.Validating.Remove(response.SessionId);
         if (!asked.Client.Link.AwaitsSession)
             return;
 
         // The session's opening may be committed but not yet applied here.
         if (response.IsValid)
-            _validated.Enqueue((context.Peer.LastCommitted, asked.Client));
+            Waiting.Validated.Enqueue((context.Peer.LastCommitted, asked.Client));
         else
             Reject(asked.Client.Link, response.SessionId);
     }
@@ -100,10 +95,10 @@ internal sealed class PendingHandshakes(
     /// <summary>A reconnecting client cannot ping until its handshake completes. Reports its session so that it does not expire.</summary>
     public void KeepAlive()
     {
-        if (IsEmpty)
+        if (Waiting.IsEmpty)
             return;
 
-        foreach (Reconnect client in LearnersClients().Where(static client => client.Link.AwaitsSession))
+        foreach (Reconnect client in Waiting.LearnersClients().Where(static client => client.Link.AwaitsSession))
             sessions.ReportToLeader(new SessionTouch(client.Session, client.Timeout));
     }
 
@@ -111,16 +106,16 @@ internal sealed class PendingHandshakes(
     public void AdmitReady()
     {
         AdmitReturning();
-        while (_returningLocal.TryPeek(out (long Until, ClientLink Link) next) && next.Until <= learnerWrites.Forwarded.Settled)
+        while (Waiting.ReturningLocal.TryPeek(out (long Until, ClientLink Link) next) && next.Until <= context.InFlight.Forwarded.Settled)
         {
-            _returningLocal.Dequeue();
+            Waiting.ReturningLocal.Dequeue();
             if (next.Link.AwaitsSession)
                 Admit(next.Link, next.Link.Session!);
         }
 
-        while (_validated.TryPeek(out (Zxid Until, Reconnect Client) next) && next.Until <= applied.LastProcessed)
+        while (Waiting.Validated.TryPeek(out (Zxid Until, Reconnect Client) next) && next.Until <= applied.LastProcessed)
         {
-            _validated.Dequeue();
+            Waiting.Validated.Dequeue();
             if (next.Client.Link.AwaitsSession)
                 AdmitValidated(next.Client);
         }
@@ -129,9 +124,9 @@ internal sealed class PendingHandshakes(
     /// <summary>Answers the handshakes that waited in <see cref="AdmitAfter"/>.</summary>
     public void AdmitReturning()
     {
-        while (_returning.TryPeek(out ClientLink? link, out Zxid until) && until <= applied.LastProcessed)
+        while (Waiting.Returning.TryPeek(out ClientLink? link, out Zxid until) && until <= applied.LastProcessed)
         {
-            _returning.Dequeue();
+            Waiting.Returning.Dequeue();
             if (!link.AwaitsSession)
                 continue;
 
@@ -141,30 +136,6 @@ internal sealed class PendingHandshakes(
                 Admit(link, link.Session);
         }
     }
-
-    /// <summary>Copies the waiting clients of global sessions, for the next leader.</summary>
-    public void Park(ParkedRequests parked)
-    {
-        foreach (Reconnect client in LearnersClients())
-            parked.Add(client);
-        foreach ((ClientLink link, Zxid _) in _returning.UnorderedItems)
-        {
-            if (link.Session is { IsLocal: false } session)
-                parked.Add(new Reconnect(session.Id, link, session.NegotiatedMilliseconds));
-        }
-    }
-
-    public void Clear()
-    {
-        _returning.Clear();
-        _returningLocal.Clear();
-        _validating.Clear();
-        _validated.Clear();
-    }
-
-    /// <summary>Validated clients come first, so that a later reconnect of the same session wins.</summary>
-    private IEnumerable<Reconnect> LearnersClients() => _validated.Select(static entry => entry.Client)
-        .Concat(_validating.Values.Select(static entry => entry.Client).OrderBy(static client => client.Session));
 
     private void AdmitValidated(Reconnect client)
     {
@@ -186,6 +157,3 @@ internal sealed class PendingHandshakes(
     private void Respond(ClientLink link, int timeout, long id, byte[] password) =>
         replies.SendConnectResponse(link, new ConnectResponse(0, timeout, id, password, link.KnowsReadOnly ? serving.IsReadOnly : null));
 }
-
-/// <summary>A connection that asks to resume a session with a timeout in milliseconds.</summary>
-internal readonly record struct Reconnect(long Session, ClientLink Link, int Timeout);

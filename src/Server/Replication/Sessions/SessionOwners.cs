@@ -21,23 +21,20 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     /// <summary>Sent instead of the last applied zxid once the session has moved. Not 0, which means an empty log.</summary>
     public static readonly Zxid Left = new(long.MinValue);
 
-    /// <summary>The owners of sessions that are proposed but not applied. Those of other sessions are in <see cref="Session"/>.</summary>
-    private readonly Dictionary<long, (long Sid, Zxid MovedAt)> _opening = [];
+    private Dictionary<long, (long Sid, Zxid MovedAt)> Openings => context.InFlight.Openings;
 
     /// <summary>Returns the zxid that accompanies a connection's requests.</summary>
     public static Zxid AsOf(ClientLink link, AppliedState state) => link.IsLeft ? Left : state.LastProcessed;
 
-    public bool IsGlobal(long id) => applied.State.Sessions.TryGet(id, out _) || _opening.ContainsKey(id);
+    public bool IsGlobal(long id) => applied.State.Sessions.TryGet(id, out _) || Openings.ContainsKey(id);
 
-    public void OpeningProposed(long id, long sid) => _opening[id] = (sid, Zxid.Zero);
+    public void OpeningProposed(long id, long sid) => Openings[id] = (sid, Zxid.Zero);
 
     public void OpeningApplied(long id)
     {
-        if (_opening.Remove(id, out (long Sid, Zxid MovedAt) owner) && applied.State.Sessions.TryGet(id, out Session? session))
+        if (Openings.Remove(id, out (long Sid, Zxid MovedAt) owner) && applied.State.Sessions.TryGet(id, out Session? session))
             (session.Owner, session.MovedAt) = owner;
     }
-
-    public void Clear() => _opening.Clear();
 
     /// <summary>Records that a session's client has reconnected to server <paramref name="sid"/>.</summary>
     /// <returns>The transaction that must be applied before the client is admitted.</returns>
@@ -50,8 +47,8 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
         }
 
         // The followers have committed the opening, but the leader's own disk is behind.
-        if (_opening.TryGetValue(id, out (long Sid, Zxid MovedAt) owner))
-            return (_opening[id] = Move(id, sid, owner)).MovedAt;
+        if (Openings.TryGetValue(id, out (long Sid, Zxid MovedAt) owner))
+            return (Openings[id] = Move(id, sid, owner)).MovedAt;
         return context.Peer.LastProposed;
     }
 
@@ -65,7 +62,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
             return ErrorCode.Ok;
         if (!applied.State.Sessions.TryGet(id, out Session? session))
         {
-            if (_opening.TryGetValue(id, out (long Sid, Zxid MovedAt) owner))
+            if (Openings.TryGetValue(id, out (long Sid, Zxid MovedAt) owner))
                 return CheckMove(asOf, sid, owner);
             return local.MayBeLocalTo(id, sid) ? ErrorCode.Ok : ErrorCode.SessionExpired;
         }

@@ -32,8 +32,6 @@ internal sealed class ByteQueue
             _bytes = [];
     }
 
-    public void Clear() => Remove(_end - _start);
-
     private void MakeRoom(int more)
     {
         int length = _end - _start;

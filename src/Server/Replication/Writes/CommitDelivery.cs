@@ -6,9 +6,8 @@ namespace Coordination.Server.Replication;
 
 /// <summary>Applies committed transactions in zxid order, as many as fit into a turn, and answers the syncs between them.</summary>
 internal sealed class CommitDelivery(
-    ReplicaContext context, AppliedState applied, Proposer proposer, LearnerWritePath learnerWrites, SyncTracker syncs,
-    LearnerRequests learnerRequests, HandshakeHandler handshakes, RequestDispatcher dispatcher, UnfinishedRequests unfinished,
-    TransactionApplier applier)
+    ReplicaContext context, AppliedState applied, Proposer proposer, LearnerWritePath learnerWrites, SyncResponder syncs,
+    UnfinishedRequests unfinished, TransactionApplier applier)
 {
     /// <summary>How many znodes new quotas may count in one turn. The last subtree is always counted whole, so a quota is exact.</summary>
     private const int MaxWalk = 10_000;
@@ -35,8 +34,7 @@ internal sealed class CommitDelivery(
     {
         ResetBudget();
         Zxid first = applied.LastProcessed;
-        while (!IsOverBudget && !proposer.IsHeldUp && !learnerWrites.Forwarded.IsHeldUp
-            && ensemble.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
+        while (!IsOverBudget && !context.InFlight.IsHeldUp && ensemble.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
         {
             if (zxid > unfinished.CommittedUpTo)
                 unfinished.Abandon();
@@ -48,13 +46,13 @@ internal sealed class CommitDelivery(
             applier.Apply(proposal);
             if (context.Options.WriteDigests)
                 ensemble.Digests.Applied(zxid, applied.State.Tree.Digest);
-            AnswerSyncs();
+            syncs.AnswerReady();
             CheckBudget();
         }
 
         if (applied.LastProcessed != first)
             DescribeTree();
-        AnswerSyncs();
+        syncs.AnswerReady();
         if (applied.LastProcessed >= unfinished.CommittedUpTo)
             unfinished.Abandon();
     }
@@ -65,19 +63,6 @@ internal sealed class CommitDelivery(
         context.Ensemble?.Guard.See(EnsembleIdentity.Recall(applied.State, applied.LastProcessed));
         if (context.Options.WriteDigests)
             context.Ensemble?.Digests.Applied(applied.LastProcessed, applied.State.Tree.Digest);
-    }
-
-    private void AnswerSyncs()
-    {
-        while (syncs.TryTake(out PendingSync sync))
-        {
-            if (sync.Query is { Learner: { } learner })
-                learnerRequests.LeaderConfirmed(learner, sync.Query.Request);
-            else if (sync.Query is { Link: { } reconnecting })
-                handshakes.LeaderConfirmed(reconnecting, sync.Query);
-            else if (sync.Link is { Stage: LinkStage.Serving } link)
-                dispatcher.CompleteSync(link, sync);
-        }
     }
 
     private void ResetBudget()

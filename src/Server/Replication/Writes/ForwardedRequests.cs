@@ -34,10 +34,10 @@ internal sealed class ForwardedRequests
     /// <summary>The records in the same order, kept in case they must be sent to the next leader.</summary>
     private readonly ByteQueue _records = new();
 
-    /// <summary>The number of writes ever forwarded.</summary>
+    /// <summary>The number of writes forwarded to this leader.</summary>
     public long Sent { get; private set; }
 
-    /// <summary>How many of those were applied, dropped or abandoned.</summary>
+    /// <summary>The number of forwarded writes that were applied, or dropped by the leader.</summary>
     public long Settled => Sent - _requests.Count;
 
     public int Count => _requests.Count;
@@ -84,13 +84,10 @@ internal sealed class ForwardedRequests
         return true;
     }
 
-    /// <summary>Forgets all writes. They may still be committed, so the audit log gets them with an unknown outcome.</summary>
-    public void Clear(ReplicaOutbox outbox)
+    public void AuditAbandoned(ReplicaOutbox outbox)
     {
         foreach (ClientWrite request in _requests)
             request.Audit?.Report(AuditResult.Invoked, outbox);
-        _requests.Clear();
-        _records.Clear();
     }
 
     public void MoveTo(ParkedRequests parked)

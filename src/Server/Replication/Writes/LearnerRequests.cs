@@ -10,8 +10,6 @@ internal sealed class LearnerRequests(
     ReplicaContext context, AppliedState applied, ServingState serving, SessionTracker sessions, SessionOwners owners, Proposer proposer,
     SyncTracker syncs)
 {
-    private readonly List<LearnerRelay> _relays = [];
-
     /// <summary>Validations, ordered by the transaction that must be applied before each is answered.</summary>
     private readonly PriorityQueue<(PeerLink Learner, RevalidateRequest Request), Zxid> _revalidations = new();
 
@@ -21,7 +19,7 @@ internal sealed class LearnerRequests(
     private long _heldBackBytes;
 
     /// <summary>The number of learners' clients whose identities are cached.</summary>
-    public int KnownCallers => _relays.Sum(static relay => relay.Count);
+    public int KnownCallers => context.InFlight.Relays.Sum(static relay => relay.Count);
 
     private bool MayTakeNow => serving.MayPropose && _heldBack.Count == 0;
 
@@ -51,7 +49,7 @@ internal sealed class LearnerRequests(
     public void AnswerRevalidations()
     {
         while (serving.IsLeading && _revalidations.TryPeek(out (PeerLink Learner, RevalidateRequest Request) next, out Zxid until)
-            && (until <= applied.LastProcessed || proposer.Count == 0))
+            && (until <= applied.LastProcessed || context.InFlight.Proposals.Count == 0))
         {
             _revalidations.Dequeue();
             if (applied.TryGetLiveSession(next.Request.SessionId, out _))
@@ -111,16 +109,8 @@ internal sealed class LearnerRequests(
     public void LearnerLost(PeerLink learner)
     {
         if (learner.Relay is LearnerRelay relay)
-            _relays.Remove(relay);
+            context.InFlight.Relays.Remove(relay);
     }
-
-    public void SessionEnded(long session)
-    {
-        foreach (LearnerRelay relay in _relays)
-            relay.Forget(session);
-    }
-
-    public void ForgetCallers() => _relays.Clear();
 
     private void HoldBack(in HeldBack request, int length)
     {
@@ -202,7 +192,7 @@ internal sealed class LearnerRequests(
         if (learner.Relay is not LearnerRelay relay)
         {
             learner.Relay = relay = new LearnerRelay();
-            _relays.Add(relay);
+            context.InFlight.Relays.Add(relay);
         }
 
         bool isGlobal = owners.IsGlobal(session);

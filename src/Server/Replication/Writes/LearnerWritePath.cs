@@ -15,10 +15,7 @@ namespace Coordination.Server.Replication;
 /// </remarks>
 internal sealed class LearnerWritePath(ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections)
 {
-    /// <summary>The server of each session that has reconnected to this member or one of its observers under the current leader.</summary>
-    private readonly Dictionary<long, long> _movedWithin = [];
-
-    public ForwardedRequests Forwarded { get; } = new();
+    private ForwardedRequests Forwarded => context.InFlight.Forwarded;
 
     public void Forward(in ClientWrite write, ReadOnlySpan<byte> record)
     {
@@ -49,7 +46,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         ForwardedRequestHeader header = ForwardedRequestHeader.Read(ref reader);
         bool isLate = packet.Zxid == QuorumPacketWriter.NoZxid
             && header.Type is not (OpCode.Sync or OpCode.CreateSession or OpCode.CloseSession)
-            && _movedWithin.TryGetValue(header.SessionId, out long sid) && sid != observer.Sid;
+            && context.InFlight.MovedWithin.TryGetValue(header.SessionId, out long sid) && sid != observer.Sid;
 
         // Type Auth marks a request whose identities were too large to forward. An Apache leader would never answer it.
         if (!serving.Status.LeaderIsOwn && (isLate || header.Type == OpCode.Auth))
@@ -69,15 +66,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     public void NoteMove(long session, long sid)
     {
         if (context.Ensemble!.ObserverMaster is not null)
-            _movedWithin[session] = sid;
-    }
-
-    public void SessionEnded(long session) => _movedWithin.Remove(session);
-
-    public void Clear()
-    {
-        Forwarded.Clear(context.Outbox);
-        _movedWithin.Clear();
+            context.InFlight.MovedWithin[session] = sid;
     }
 
     /// <summary>

@@ -23,18 +23,8 @@ internal readonly record struct Proposal(
 /// <summary>Gives a validated change its zxid, appends it to the log, and remembers it until it is applied.</summary>
 internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 {
-    private readonly Queue<Proposal> _window = new();
     private readonly HandoverDetector _handovers = new();
     private PendingChanges _pending = NewPendingChanges(context, applied.State);
-
-    /// <summary>The number of proposals that are not applied yet.</summary>
-    public int Count => _window.Count;
-
-    /// <summary>The sum of their <see cref="Proposal.ClientBytes"/>.</summary>
-    public long ClientBytes { get; private set; }
-
-    /// <summary>Whether the oldest proposal must wait, because its connection has unanswered reads before it.</summary>
-    public bool IsHeldUp => _window.TryPeek(out Proposal proposal) && proposal.Link is { IsBehind: true, Stage: LinkStage.Serving };
 
     /// <summary>Begins the next transaction.</summary>
     /// <returns>The tree plus all proposed changes, to validate against.</returns>
@@ -69,8 +59,8 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         context.Peer.Propose(zxid, log.Bytes.WrittenSpan[offset..]);
         context.Outbox.JoinsQueue = _handovers.JoinsQueue(record, applied.State.Tree, context.Now);
         int clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset;
-        ClientBytes += clientBytes;
-        _window.Enqueue(
+        context.InFlight.ProposedBytes += clientBytes;
+        context.InFlight.Proposals.Enqueue(
             new Proposal(transaction, write.Operation, write.Link, write.Xid, write.ReceivedAt)
             {
                 ClientBytes = clientBytes,
@@ -81,12 +71,13 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 
     /// <summary>Takes the oldest proposal if it has this zxid. A member's history also contains entries of other leaders.</summary>
     public bool TryTake(Zxid zxid, out Proposal proposal) =>
-        _window.TryPeek(out proposal) && proposal.Transaction.Header.Zxid == zxid && RemoveOldest(proposal);
+        context.InFlight.Proposals.TryPeek(out proposal) && proposal.Transaction.Header.Zxid == zxid && RemoveOldest(proposal);
 
     /// <summary>On a standalone server, takes the oldest proposal if it is committed and not held up.</summary>
     public bool TryTakeCommitted(out Proposal proposal)
     {
-        if (!_window.TryPeek(out proposal) || proposal.Transaction.Header.Zxid > context.Peer.LastCommitted || IsHeldUp)
+        RequestsInFlight inFlight = context.InFlight;
+        if (!inFlight.Proposals.TryPeek(out proposal) || proposal.Transaction.Header.Zxid > context.Peer.LastCommitted || inFlight.IsHeldUp)
             return false;
 
         _handovers.Committed(proposal.Transaction.Record, context.Now);
@@ -96,21 +87,8 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     /// <summary>Drops the pending changes that the tree now contains.</summary>
     public void Settle() => _pending.Settle(applied.LastProcessed);
 
-    /// <summary>Forgets all proposals. Those that are committed later are applied from the history, without a response.</summary>
-    public void Clear()
-    {
-        foreach (Proposal proposal in _window)
-            proposal.Audit?.Report(AuditResult.Invoked, context.Outbox);
-        _window.Clear();
-        ClientBytes = 0;
-    }
-
-    /// <summary>Forgets all proposals and validates against the current tree alone.</summary>
-    public void Restart()
-    {
-        Clear();
-        _pending = NewPendingChanges(context, applied.State);
-    }
+    /// <summary>Drops all pending changes, so that writes are validated against the current tree alone.</summary>
+    public void Restart() => _pending = NewPendingChanges(context, applied.State);
 
     private static PendingChanges NewPendingChanges(ReplicaContext context, CommittedState state) =>
         new(state.Tree, state.Quotas, context.Options.Rules)
@@ -127,8 +105,8 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 
     private bool RemoveOldest(in Proposal proposal)
     {
-        ClientBytes -= proposal.ClientBytes;
-        return _window.TryDequeue(out _);
+        context.InFlight.ProposedBytes -= proposal.ClientBytes;
+        return context.InFlight.Proposals.TryDequeue(out _);
     }
 
     private void TraceNotices()

@@ -15,13 +15,6 @@ internal sealed record SessionQuery(RevalidateRequest Request, ClientLink? Link,
 /// </summary>
 internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, ServingState serving, LearnerWritePath learnerWrites)
 {
-    private readonly Queue<PendingSync> _syncs = new();
-
-    /// <summary>For each confirmed sync, oldest first, the zxid that must be applied before it is answered.</summary>
-    private readonly Queue<Zxid> _confirmed = new();
-
-    public int Count => _syncs.Count;
-
     /// <summary>Set whenever a sync starts.</summary>
     public bool HasNew { get; set; }
 
@@ -65,51 +58,34 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
     /// </summary>
     public void ConfirmLeader(SessionQuery query)
     {
-        _syncs.Enqueue(new PendingSync(null, 0, "", 0, query));
+        context.InFlight.Syncs.Enqueue(new PendingSync(null, 0, "", 0, query));
         HasNew = true;
         context.Ensemble!.ConfirmSync(null);
     }
 
     /// <summary>Confirms the oldest unconfirmed sync. It still waits for committed transactions that are not on this disk yet.</summary>
-    public void Confirm() => _confirmed.Enqueue(context.Peer.LastCommitted);
+    public void Confirm() => context.InFlight.ConfirmedSyncs.Enqueue(context.Peer.LastCommitted);
 
     /// <summary>Takes the oldest sync if it can be answered now.</summary>
     public bool TryTake(out PendingSync sync)
     {
         sync = default;
-        if (!_confirmed.TryPeek(out Zxid until) || until > applied.LastProcessed)
+        RequestsInFlight inFlight = context.InFlight;
+        if (!inFlight.ConfirmedSyncs.TryPeek(out Zxid until) || until > applied.LastProcessed)
             return false;
 
-        InvariantException.Require(_syncs.Count > 0, "Received a response to a sync that was not requested.");
-        if (_syncs.Peek().Link is { IsBehind: true, Stage: LinkStage.Serving })
+        InvariantException.Require(inFlight.Syncs.Count > 0, "Received a response to a sync that was not requested.");
+        if (inFlight.Syncs.Peek().Link is { IsBehind: true, Stage: LinkStage.Serving })
             return false;
 
-        _confirmed.Dequeue();
-        sync = _syncs.Dequeue();
+        inFlight.ConfirmedSyncs.Dequeue();
+        sync = inFlight.Syncs.Dequeue();
         return true;
-    }
-
-    /// <summary>Copies what this server's own clients wait for, for the next leader.</summary>
-    public void Park(ParkedRequests parked)
-    {
-        foreach (PendingSync sync in _syncs)
-        {
-            if (sync.Link is not null)
-                parked.Add(sync);
-            else if (sync.Query is { Link: { } link, Request: var request })
-                parked.Add(new Reconnect(request.SessionId, link, request.TimeoutMilliseconds));
-        }
-    }
-
-    public void Clear()
-    {
-        _syncs.Clear();
-        _confirmed.Clear();
     }
 
     private void Start(in PendingSync sync, ReadOnlySpan<byte> record)
     {
-        _syncs.Enqueue(sync);
+        context.InFlight.Syncs.Enqueue(sync);
         HasNew = true;
         if (serving.IsLeading)
             context.Ensemble!.ConfirmSync(null);

@@ -8,9 +8,8 @@ namespace Coordination.Server.Replication;
 
 /// <summary>Applies one committed transaction: changes the tree, then notifies watchers, then responds to the client.</summary>
 internal sealed class TransactionApplier(
-    ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, ReplyWriter replies,
-    LocalSessionTracker local, SessionOwners owners, Proposer proposer, LearnerWritePath learnerWrites, LearnerRequests learnerRequests,
-    HandshakeHandler handshakes, RequestDispatcher dispatcher)
+    ReplicaContext context, AppliedState applied, ConnectionTable connections, ReplyWriter replies, LocalSessionTracker local,
+    Proposer proposer, HandshakeHandler handshakes, RequestDispatcher dispatcher)
 {
     public void Apply(in Proposal proposal)
     {
@@ -30,7 +29,6 @@ internal sealed class TransactionApplier(
         long session = transaction.Header.SessionId;
         if (transaction.Record is CreateSessionTransaction)
         {
-            owners.OpeningApplied(session);
             handshakes.SessionOpened(proposal);
             return;
         }
@@ -60,9 +58,8 @@ internal sealed class TransactionApplier(
 
     private void SessionEnded(ClientLink? closer, long id)
     {
-        learnerRequests.SessionEnded(id);
+        context.InFlight.SessionEnded(id);
         local.GlobalSessionEnded(id);
-        learnerWrites.SessionEnded(id);
         context.Trace(TraceKind.SessionClosed, id, closer is null ? "by the server" : "by its client");
         if (connections.TryGet(id, out ClientLink? link))
             connections.Close(link, ReferenceEquals(link, closer) ? CloseReason.SessionClosed : CloseReason.SessionExpired);
@@ -102,7 +99,7 @@ internal sealed class TransactionApplier(
         context.Statistics.DigestMismatches++;
         string detail = $"after {zxid} the tree's digest is {applied.State.Tree.Digest:x}, but the transaction records {digest:x}";
         context.Trace(TraceKind.DigestMismatch, zxid.Value, detail);
-        if (serving.Status is not { IsEstablished: true, LeaderIsOwn: true } || zxid.Epoch != serving.Status.Epoch)
+        if (context.Ensemble!.Status is not { IsEstablished: true, LeaderIsOwn: true } status || zxid.Epoch != status.Epoch)
             return;
 
         if (context.Options.StopOnDigestMismatch)

@@ -13,9 +13,8 @@ namespace Coordination.Server.Replication;
 /// The remaining requests were never proposed, so they are parked and sent to the next leader, and their clients notice only a pause.
 /// </remarks>
 internal sealed class UnfinishedRequests(
-    ServingState serving, ConnectionTable connections, SessionTracker sessions, SessionOwners owners, Proposer proposer,
-    LearnerWritePath learnerWrites, WriteRouter writes, SyncTracker syncs, LearnerRequests learnerRequests,
-    PendingHandshakes pendingHandshakes, HandshakeHandler handshakes)
+    ReplicaContext context, ServingState serving, ConnectionTable connections, SessionTracker sessions, WriteRouter writes,
+    SyncTracker syncs, HandshakeHandler handshakes)
 {
     private static readonly Zxid None = new(long.MaxValue);
 
@@ -40,27 +39,21 @@ internal sealed class UnfinishedRequests(
     /// <summary>Forgets what the previous role had in flight, and disconnects the clients whose requests are not parked.</summary>
     public void Abandon()
     {
+        RequestsInFlight abandoned = context.InFlight;
+        context.InFlight = new RequestsInFlight();
         CommittedUpTo = None;
         if (_wasGraceful)
         {
             _wasGraceful = false;
-            _parked ??= new ParkedRequests();
-            learnerWrites.Forwarded.MoveTo(_parked);
-            syncs.Park(_parked);
-            pendingHandshakes.Park(_parked);
+            abandoned.Park(_parked ??= new ParkedRequests());
         }
         else if (_parked is { IsRemainder: true })
         {
             _parked = null;
         }
 
-        sessions.Local.WritesAbandoned(learnerWrites.Forwarded.Sessions);
-        proposer.Clear();
-        learnerWrites.Clear();
-        syncs.Clear();
-        pendingHandshakes.Clear();
-        learnerRequests.ForgetCallers();
-        owners.Clear();
+        sessions.Local.WritesAbandoned(abandoned.Forwarded.Sessions);
+        abandoned.AuditAbandoned(context.Outbox);
         sessions.ForgetLeader();
         connections.CloseAll(
             link => (link.AwaitsSession || (link.Stage == LinkStage.Serving && link.Queue.HasPending)) && _parked?.Holds(link) != true,

@@ -1,0 +1,40 @@
+using Coordination.Protocol;
+
+namespace Coordination.Server.Replication;
+
+/// <summary>A connection that asks to resume a session with a timeout in milliseconds.</summary>
+internal readonly record struct Reconnect(long Session, ClientLink Link, int Timeout);
+
+/// <summary>The reconnecting clients that <see cref="PendingHandshakes"/> has not answered yet.</summary>
+internal sealed class WaitingReconnects
+{
+    /// <summary>Leader: clients that wait for a zxid to be applied.</summary>
+    public PriorityQueue<ClientLink, Zxid> Returning { get; } = new();
+
+    /// <summary>Learner: clients of local sessions that wait for a number of forwarded writes to be settled.</summary>
+    public Queue<(long Until, ClientLink Link)> ReturningLocal { get; } = new();
+
+    /// <summary>Learner: clients that wait for the leader's validation, with the number of unanswered queries for their session.</summary>
+    public Dictionary<long, (Reconnect Client, int Queries)> Validating { get; } = [];
+
+    /// <summary>Learner: validated clients that wait for the zxid that was committed when the leader answered.</summary>
+    public Queue<(Zxid Until, Reconnect Client)> Validated { get; } = new();
+
+    public bool IsEmpty => Returning.Count == 0 && ReturningLocal.Count == 0 && Validating.Count == 0 && Validated.Count == 0;
+
+    /// <summary>Validated clients come first, so that a later reconnect of the same session wins.</summary>
+    public IEnumerable<Reconnect> LearnersClients() => Validated.Select(static entry => entry.Client)
+        .Concat(Validating.Values.Select(static entry => entry.Client).OrderBy(static client => client.Session));
+
+    /// <summary>Copies the waiting clients of global sessions, for the next leader.</summary>
+    public void Park(ParkedRequests parked)
+    {
+        foreach (Reconnect client in LearnersClients())
+            parked.Add(client);
+        foreach ((ClientLink link, Zxid _) in Returning.UnorderedItems)
+        {
+            if (link.Session is { IsLocal: false } session)
+                parked.Add(new Reconnect(session.Id, link, session.NegotiatedMilliseconds));
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using Coordination.Protocol;
+
+namespace Coordination.Server.Replication;
+
+/// <summary>
+/// All requests that are in flight under one leader, and the records about sessions that are valid only under that leader.
+/// <see cref="UnfinishedRequests"/> replaces the whole object after the role has ended, so nothing in it can leak into the next role.
+/// </summary>
+internal sealed class RequestsInFlight
+{
+    /// <summary>Leader: the proposals that are not applied yet, in zxid order.</summary>
+    public Queue<Proposal> Proposals { get; } = new();
+
+    /// <summary>The sum of <see cref="Proposal.ClientBytes"/> over <see cref="Proposals"/>.</summary>
+    public long ProposedBytes { get; set; }
+
+    public ForwardedRequests Forwarded { get; } = new();
+
+    public Queue<PendingSync> Syncs { get; } = new();
+
+    /// <summary>For each confirmed sync, oldest first, the zxid that must be applied before the sync is answered.</summary>
+    public Queue<Zxid> ConfirmedSyncs { get; } = new();
+
+    public WaitingReconnects Reconnects { get; } = new();
+
+    /// <summary>Leader: the owners of sessions whose createSession transaction is proposed but not applied.</summary>
+    public Dictionary<long, (long Sid, Zxid MovedAt)> Openings { get; } = [];
+
+    /// <summary>Leader: each learner's cache of client identities.</summary>
+    public List<LearnerRelay> Relays { get; } = [];
+
+    /// <summary>Observer master: the server of each session that has reconnected to this member or to one of its observers.</summary>
+    public Dictionary<long, long> MovedWithin { get; } = [];
+
+    public bool HasWrites => Proposals.Count > 0 || Forwarded.Count > 0;
+
+    /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
+    public bool IsHeldUp =>
+        (Proposals.TryPeek(out Proposal oldest) && oldest.Link is { IsBehind: true, Stage: LinkStage.Serving }) || Forwarded.IsHeldUp;
+
+    public void SessionEnded(long session)
+    {
+        MovedWithin.Remove(session);
+        foreach (LearnerRelay relay in Relays)
+            relay.Forget(session);
+    }
+
+    /// <summary>Saves the requests of this server's own clients for the next leader. The forwarded writes are moved, not copied.</summary>
+    public void Park(ParkedRequests parked)
+    {
+        Forwarded.MoveTo(parked);
+        foreach (PendingSync sync in Syncs)
+        {
+            if (sync.Link is not null)
+                parked.Add(sync);
+            else if (sync.Query is { Link: { } link, Request: var request })
+                parked.Add(new Reconnect(request.SessionId, link, request.TimeoutMilliseconds));
+        }
+
+        Reconnects.Park(parked);
+    }
+
+    /// <summary>Audits the writes with an unknown outcome, because a later leader may still commit them.</summary>
+    public void AuditAbandoned(ReplicaOutbox outbox)
+    {
+        foreach (Proposal proposal in Proposals)
+            proposal.Audit?.Report(AuditResult.Invoked, outbox);
+        Forwarded.AuditAbandoned(outbox);
+    }
+}
