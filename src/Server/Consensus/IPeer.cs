@@ -12,6 +12,26 @@ internal interface IPeer
 
     Zxid LastCommitted { get; }
 
+    /// <summary>Whether this server leads, and neither a leadership transfer nor the end of the epoch blocks proposals.</summary>
+    bool MayPropose { get; }
+
+    bool LeadsWithoutQuorum { get; }
+
+    /// <summary>Whether too few servers have free disk space to commit client writes.</summary>
+    bool RefusesWrites { get; }
+
+    /// <summary>When <see cref="Tick"/> next has work; <see cref="long.MaxValue"/> if no timer is running.</summary>
+    long NextTickAt { get; }
+
+    /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
+    void BeginTurn(long now);
+
+    /// <summary>Runs the timers that are due.</summary>
+    void Tick();
+
+    /// <summary>Reports whether this server's disk has reached its reserve.</summary>
+    void SetDiskFull(bool isFull);
+
     /// <summary>Proposes the last entry of the outbox's log.</summary>
     /// <param name="zxid">The zxid after <see cref="LastProposed"/>.</param>
     /// <param name="entry">The serialized transaction, which is copied if needed.</param>
@@ -19,4 +39,9 @@ internal interface IPeer
 
     /// <summary>Reports that this server has fsynced every entry up to a zxid. This can commit proposals.</summary>
     void Persisted(Zxid zxid);
+
+    /// <summary>Takes the next entry that is committed and on this server's disk.</summary>
+    /// <param name="zxid">The entry's zxid.</param>
+    /// <param name="entry">The serialized transaction. Empty on a standalone server, where the replica still has every proposal.</param>
+    bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry);
 }

@@ -31,8 +31,8 @@ internal static class ConfigurationZnode
 
         // A stored list takes its addresses from zoo.cfg, so they can change within one version.
         bool isNewer = configuration.Version > znode.Stat.Mzxid || znode.Data.Length == 0
-            || (context.Ensemble!.Options.StoresMembers && configuration.Version == znode.Stat.Mzxid);
-        if (context.Ensemble!.Options.ReconfigEnabled && !isNewer)
+            || (context.Ensemble.Options.StoresMembers && configuration.Version == znode.Stat.Mzxid);
+        if (context.Ensemble.Options.ReconfigEnabled && !isNewer)
             return;
 
         byte[] text = Encoding.UTF8.GetBytes(configuration.ToString());

@@ -41,11 +41,12 @@ internal sealed class Replica : IPeerEvents
     /// <param name="membership">The server's ensemble membership; null for a standalone server.</param>
     public Replica(ReplicaOptions options, RecoveredState state, EnsembleMembership? membership = null)
     {
-        ZabPeer? ensemble = membership is null ? null : new ZabPeer(membership.Options, membership.Start, new ZabOutbox(), this);
-        LocalSessions? localTable = ensemble is not null && options.LocalSessions ? new LocalSessions(options.TickMilliseconds) : null;
+        IPeer peer = membership is null
+            ? new StandalonePeer(state.LastZxid)
+            : new ZabPeer(membership.Options, membership.Start, new ZabOutbox(), this);
+        LocalSessions? localTable = membership is not null && options.LocalSessions ? new LocalSessions(options.TickMilliseconds) : null;
         _applied = new AppliedState(options, state);
-        _context = new ReplicaContext(
-            options, ensemble ?? (IPeer)new StandalonePeer(state.LastZxid), new ReplicaStatistics(_applied, localTable, options));
+        _context = new ReplicaContext(options, peer, new ReplicaStatistics(_applied, localTable, options));
         _serving = new ServingState(_context);
         _connections = new ConnectionTable(_context, _applied);
         _replies = new ReplyWriter(_context, _applied, _connections);
@@ -144,9 +145,8 @@ internal sealed class Replica : IPeerEvents
                 return 0;
 
             long next = _serving.MayPropose ? _housekeeping.NextAt : long.MaxValue;
-            return Ensemble is { } ensemble
-                ? Math.Min(Math.Min(next, _context.Time.FromPeer(ensemble.NextTickAt)), Math.Min(_gate.NextTickAt, _sessions.Local.NextDeadline))
-                : next;
+            next = Math.Min(next, _context.Time.FromPeer(_context.Peer.NextTickAt));
+            return Math.Min(next, Math.Min(_gate.NextTickAt, _sessions.Local.NextDeadline));
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed class Replica : IPeerEvents
         _context.Time = now;
         if (!_started)
             Start();
-        Ensemble?.BeginTurn(now.PeerMilliseconds);
+        _context.Peer.BeginTurn(now.PeerMilliseconds);
     }
 
     /// <summary>Input: a connection was accepted.</summary>
@@ -213,13 +213,9 @@ internal sealed class Replica : IPeerEvents
     /// <summary>Input: time has passed. Handles timeouts, expires sessions and deletes empty containers.</summary>
     public void Tick()
     {
-        if (Ensemble is { } ensemble)
-        {
-            ensemble.Tick();
-            _gate.Tick();
-            _sessions.Local.Expire();
-        }
-
+        _context.Peer.Tick();
+        _gate.Tick();
+        _sessions.Local.Expire();
         if (_serving.MayPropose)
             _housekeeping.Run(areClientsHeld: _gate.AreClientsHeld && _serving.MayServe);
     }
@@ -232,7 +228,7 @@ internal sealed class Replica : IPeerEvents
     public bool ShortenHold() => _sessions.ShortenHold();
 
     /// <summary>Input: the free disk space has fallen below the reserve, or has recovered.</summary>
-    public void SetDiskReserve(bool isReached) => _serving.SetDiskFull(isReached);
+    public void SetDiskReserve(bool isReached) => _context.Peer.SetDiskFull(isReached);
 
     /// <summary>
     /// Input, standalone only: continues from restored data that is already on disk. Everything in flight is dropped, and session ids keep
@@ -240,11 +236,11 @@ internal sealed class Replica : IPeerEvents
     /// </summary>
     public void Restore(RecoveredState state)
     {
-        InvariantException.Require(Ensemble is null, "Only a standalone server can be restored while it runs.");
+        InvariantException.Require(_context.IsStandalone, "Only a standalone server can be restored while it runs.");
         foreach (Session session in State.Sessions.Ordered())
             Outbox.ClosedSessions.Add(new ClosedSession(session.Id, "the server's data was replaced by a restore"));
         Outbox.Log.Clear();
-        _context.Peer = new StandalonePeer(state.LastZxid);
+        ((StandalonePeer)_context.Peer).Restore(state.LastZxid);
         _sessions.SuspendExpiry();
         Replace(state);
         _housekeeping.BeginLeading();
@@ -260,13 +256,13 @@ internal sealed class Replica : IPeerEvents
     {
         _started = true;
         _sessions.SkipUsedIds();
-        if (Ensemble is null)
+        if (_context.IsStandalone)
         {
             _housekeeping.BeginLeading();
             return;
         }
 
-        ConfigurationZnode.Show(Ensemble.Membership.Committed, _context, State);
+        ConfigurationZnode.Show(_context.Ensemble.Membership.Committed, _context, State);
         _gate.Start();
     }
 
@@ -281,15 +277,15 @@ internal sealed class Replica : IPeerEvents
 
     private void DeliverIfStandalone()
     {
-        if (Ensemble is not null)
+        if (!_context.IsStandalone)
             return;
 
-        _delivery.DeliverStandalone();
+        _delivery.Deliver();
         _pendingHandshakes.AdmitReturning();
     }
 
     /// <summary>The consensus layer; null for a standalone server. The runtime passes its inputs to it directly, during turns.</summary>
-    public ZabPeer? Ensemble => _context.Ensemble;
+    public ZabPeer? Ensemble => _context.Peer as ZabPeer;
 
     /// <inheritdoc cref="ServingState.Status"/>
     public PeerStatus Status => _serving.Status;
@@ -299,7 +295,7 @@ internal sealed class Replica : IPeerEvents
 
     /// <summary>Whether writes or syncs are in flight under a leader that can complete them.</summary>
     public bool HasRequestsUnderWay =>
-        IsServing && Ensemble is not null && (_context.InFlight.HasWrites || _context.InFlight.Syncs.Count > 0);
+        IsServing && !_context.IsStandalone && (_context.InFlight.HasWrites || _context.InFlight.Syncs.Count > 0);
 
     /// <summary>
     /// Whether a delay in reading from the leader could be noticed: by a client that has a watch or waits for a write, a sync or its
@@ -307,7 +303,7 @@ internal sealed class Replica : IPeerEvents
     /// </summary>
     public bool IsAwaitingCommits =>
         !IsServing || _serving.IsLeading || _gate.AreClientsHeld || HasRequestsUnderWay || State.Watches!.Count > 0
-        || !_context.InFlight.Reconnects.IsEmpty || Ensemble!.ObserverMaster is { Count: > 0 };
+        || !_context.InFlight.Reconnects.IsEmpty || _context.Ensemble.ObserverMaster is { Count: > 0 };
 
     /// <summary>
     /// Ends the inputs of a turn: consensus advances, committed transactions are applied, and whatever waited for them continues. It may
@@ -323,7 +319,7 @@ internal sealed class Replica : IPeerEvents
         {
             _syncs.HasNew = false;
             ensemble.CompleteTurn();
-            _delivery.Deliver(ensemble);
+            _delivery.Deliver();
             ServeWhenReady();
             _learnerRequests.TakeHeldBack();
             _pendingHandshakes.AdmitReady();
@@ -345,7 +341,7 @@ internal sealed class Replica : IPeerEvents
     {
         InvariantException.Require(!IsServing, "The tree cannot be replaced while clients are being served.");
         Replace(state);
-        ConfigurationZnode.Show(Ensemble!.Membership.Committed, _context, State);
+        ConfigurationZnode.Show(_context.Ensemble.Membership.Committed, _context, State);
         _delivery.DescribeTree();
     }
 
@@ -362,8 +358,8 @@ internal sealed class Replica : IPeerEvents
         _serving.Stop();
         _learnerRequests.DropWaiting();
         _sessions.SuspendExpiry();
-        _unfinished.RoleEnded(Ensemble!.LastCommitted, status.IsOrderly);
-        _delivery.Deliver(Ensemble);
+        _unfinished.RoleEnded(_context.Peer.LastCommitted, status.IsOrderly);
+        _delivery.Deliver();
 
         // An Apache leader moves sessions without a log entry, so any client may have continued elsewhere. Local sessions never move.
         if (!previous.LeaderIsOwn)

@@ -8,11 +8,13 @@ internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, Replica
 {
     public ReplicaOptions Options { get; } = options;
 
-    /// <summary>A restore replaces a standalone server's peer, so parts must not keep this reference.</summary>
-    public IPeer Peer { get; set; } = peer;
+    public IPeer Peer { get; } = peer;
 
-    /// <summary>The same object as <see cref="Peer"/> on an ensemble member; null on a standalone server.</summary>
-    public ZabPeer? Ensemble { get; } = peer as ZabPeer;
+    /// <summary>Test this only where a standalone server treats clients differently. <see cref="Peer"/> covers the rest.</summary>
+    public bool IsStandalone => Peer is StandalonePeer;
+
+    /// <summary><see cref="Peer"/>, for code that only an ensemble member runs. Throws on a standalone server.</summary>
+    public ZabPeer Ensemble => (ZabPeer)Peer;
 
     /// <summary>A member shares its log batch with consensus, so that the entries of both stay in order.</summary>
     public ReplicaOutbox Outbox { get; } = new((peer as ZabPeer)?.Outbox.Log ?? new LogBatch());
@@ -29,7 +31,7 @@ internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, Replica
     public long Now => Time.MonotonicMilliseconds;
 
     /// <summary>This member's server id; 0 on a standalone server.</summary>
-    public long OwnSid => Ensemble?.Options.Sid ?? 0;
+    public long OwnSid { get; } = (peer as ZabPeer)?.Options.Sid ?? 0;
 
     /// <summary>Returns a reader that enforces the configured length limit.</summary>
     public JuteReader ReaderOf(ReadOnlySpan<byte> bytes) => new(bytes, Options.MaxBufferBytes);

@@ -6,22 +6,20 @@ namespace Coordination.Server.Replication;
 /// <summary>The server's role, and what that role and its disk currently allow. A standalone server always serves and leads.</summary>
 internal sealed class ServingState(ReplicaContext context)
 {
-    private bool _isDiskFull;
-
     /// <summary>The role that consensus reported last.</summary>
     public PeerStatus Status { get; set; } = new(PeerState.Looking, -1, 0, false, default);
 
     /// <summary>Whether the leader is established and the tree has caught up with it.</summary>
-    public bool IsServing { get; private set; } = context.Ensemble is null;
+    public bool IsServing { get; private set; } = context.IsStandalone;
 
     /// <summary>Whether this server is serving as the leader.</summary>
-    public bool IsLeading { get; private set; } = context.Ensemble is null;
+    public bool IsLeading { get; private set; } = context.IsStandalone;
 
     /// <summary>Whether this member has no leader and serves only reads.</summary>
     public bool IsReadOnly { get; set; }
 
     /// <summary>Whether this server leads and can propose now. It cannot during a leadership transfer or at the end of an epoch.</summary>
-    public bool MayPropose => IsLeading && (context.Ensemble is not { } ensemble || ensemble.MayPropose);
+    public bool MayPropose => IsLeading && context.Peer.MayPropose;
 
     /// <summary>Whether a client's write can be proposed or forwarded now.</summary>
     public bool MayTakeWrites => IsServing && (!IsLeading || MayPropose);
@@ -33,7 +31,7 @@ internal sealed class ServingState(ReplicaContext context)
     /// Whether writes are rejected to keep the disk reserve for opening and closing sessions. In an ensemble this happens when the members
     /// with free space are not a quorum. A rejected write takes no zxid, because logging the rejections would use up the reserve.
     /// </summary>
-    public bool RefusesWrites => context.Ensemble?.RefusesWrites ?? _isDiskFull;
+    public bool RefusesWrites => context.Peer.RefusesWrites;
 
     /// <summary>Whether the disk has more free space than closing the existing sessions needs. Set it before a turn's inputs.</summary>
     public bool HasRoomForSessions { get; set; } = true;
@@ -46,10 +44,4 @@ internal sealed class ServingState(ReplicaContext context)
     }
 
     public void Stop() => IsServing = IsLeading = false;
-
-    public void SetDiskFull(bool isFull)
-    {
-        _isDiskFull = isFull;
-        context.Ensemble?.SetDiskFull(isFull);
-    }
 }

@@ -43,7 +43,7 @@ internal sealed class ClientGate(
     {
         get
         {
-            ZabOptions options = context.Ensemble!.Options;
+            ZabOptions options = context.Ensemble.Options;
             return Math.Max(options.Tick, options.SyncMilliseconds - options.Tick);
         }
     }
@@ -71,7 +71,7 @@ internal sealed class ClientGate(
         }
 
         link.KnowsReadOnly = request.ReadOnly is not null;
-        bool lacksQuorum = context.Ensemble is { LeadsWithoutQuorum: true };
+        bool lacksQuorum = context.Peer.LeadsWithoutQuorum;
         if (serving.IsReadOnly || (!_rejectsClients && serving.MayTakeWrites && !lacksQuorum))
         {
             handshakes.Connect(link, request);
@@ -113,7 +113,7 @@ internal sealed class ClientGate(
     /// </summary>
     public void HoldOrResume()
     {
-        if (serving.IsReadOnly && context.Ensemble!.IsKeptOut)
+        if (serving.IsReadOnly && context.Ensemble.IsKeptOut)
             EndReadOnly("this member's data is not the ensemble's");
         if (!serving.IsServing || !serving.MayServe)
             return;
@@ -131,7 +131,7 @@ internal sealed class ClientGate(
             EndReadOnly("the election has finished");
 
         _readOnlyFrom = serving.Status is { State: PeerState.Looking, IsResting: false } && context.Options.ReadOnlyMode
-            ? context.Now + Math.Max(MinReadOnlyWait, context.Ensemble!.Options.Tick)
+            ? context.Now + Math.Max(MinReadOnlyWait, context.Ensemble.Options.Tick)
             : long.MaxValue;
     }
 
@@ -214,7 +214,7 @@ internal sealed class ClientGate(
         _readOnlyFrom = long.MaxValue;
 
         // A member must not present an empty or foreign tree as the truth.
-        if (context.Ensemble!.IsKeptOut)
+        if (context.Ensemble.IsKeptOut)
             return;
 
         serving.IsReadOnly = true;

@@ -63,7 +63,7 @@ internal sealed class RequestDispatcher(
             case WriteOperation { Standing: Standing.Served } write:
                 Write(link, header, write, ref reader, frame);
                 break;
-            case SyncOperation when context.Ensemble is not null:
+            case SyncOperation when !context.IsStandalone:
                 Sync(link, header, frame);
                 break;
             default:
@@ -144,13 +144,11 @@ internal sealed class RequestDispatcher(
 
     private void Write(ClientLink link, RequestHeader header, WriteOperation write, ref JuteReader reader, ReadOnlySpan<byte> frame)
     {
-        if (serving.RefusesWrites && write is not CloseSessionOperation
-            && !(serving.HasRoomForSessions && QuorumProbe.TryAccept(link, write, reader, context.Now)))
+        if (serving.RefusesWrites && !TryAdmitDespiteFullDisk(link, write, reader))
         {
             RejectWrite(link, header, frame);
         }
-        else if (context.Ensemble is not null
-            && (!serving.MayTakeWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader)))
+        else if (!serving.MayTakeWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader))
         {
             Enqueue(link, frame, isChange: true);
         }
@@ -164,6 +162,9 @@ internal sealed class RequestDispatcher(
             AnswerInOrder(link, frame);
         }
     }
+
+    private bool TryAdmitDespiteFullDisk(ClientLink link, WriteOperation write, JuteReader reader) =>
+        write is CloseSessionOperation || (serving.HasRoomForSessions && QuorumProbe.TryAccept(link, write, reader, context.Now));
 
     private void Sync(ClientLink link, RequestHeader header, ReadOnlySpan<byte> frame)
     {

@@ -120,7 +120,7 @@ internal sealed class HandshakeHandler(
             context.Trace(TraceKind.SessionReattached, id, $"timeout {timeout} ms");
             Resume(link, session, timeout);
         }
-        else if (context.Ensemble is not null && !link.AwaitsSession)
+        else if (!context.IsStandalone && !link.AwaitsSession)
         {
             pending.ConfirmBeforeRejecting(link, id, password, timeout);
         }
@@ -148,7 +148,7 @@ internal sealed class HandshakeHandler(
     /// </summary>
     private void RejectPassword(ClientLink link, long id, byte[]? password)
     {
-        if (context.Ensemble is not null && SessionPassword.Matches(id, password) && applied.TryGetLiveSession(id, out _))
+        if (!context.IsStandalone && SessionPassword.Matches(id, password) && applied.TryGetLiveSession(id, out _))
         {
             connections.Close(link, CloseReason.HandshakeRefused, TraceKind.SessionRefused,
                 $"this member does not accept a password without the secret for session 0x{id:x}");
@@ -165,7 +165,7 @@ internal sealed class HandshakeHandler(
         session.NegotiatedMilliseconds = timeout;
         session.IsTimed = true;
         sessions.Touch(session);
-        Zxid until = context.Ensemble is null ? context.Peer.LastProposed : owners.Move(session.Id, context.OwnSid);
+        Zxid until = context.IsStandalone ? context.Peer.LastProposed : owners.Move(session.Id, context.OwnSid);
 
         // Writes from the previous connection may be in flight. A client admitted before them could miss their effect and repeat them.
         if (context.InFlight.Proposals.Count == 0)

@@ -10,7 +10,7 @@ namespace Coordination.Server.Replication;
 internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTable connections, LocalSessions? table)
 {
     private readonly EndedSessions? _ended =
-        table is null ? null : new(context.Ensemble!.Options.InitMilliseconds + context.Ensemble.Options.SyncMilliseconds);
+        table is null ? null : new(context.Ensemble.Options.InitMilliseconds + context.Ensemble.Options.SyncMilliseconds);
 
     /// <summary>Sessions that ended here during their upgrade, and may exist globally. Kept until there is a leader to ask.</summary>
     private readonly HashSet<long> _uncertain = [];

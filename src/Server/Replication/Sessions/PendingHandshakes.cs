@@ -64,7 +64,7 @@ internal sealed class PendingHandshakes(
         link.Stage = LinkStage.AwaitingSession;
         Waiting.Validating[id] = (new Reconnect(id, link, timeout), earlier.Queries + 1);
         learnerWrites.NoteMove(id, context.OwnSid);
-        bool isSent = context.Ensemble!.TryAskRevalidation(new RevalidateRequest(id, timeout));
+        bool isSent = context.Ensemble.TryAskRevalidation(new RevalidateRequest(id, timeout));
         InvariantException.Require(isSent, "Clients are being served, but there is no leader to validate their sessions.");
     }
 

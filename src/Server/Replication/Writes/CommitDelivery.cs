@@ -12,7 +12,8 @@ internal sealed class CommitDelivery(
     /// <summary>How many znodes new quotas may count in one turn. The last subtree is always counted whole, so a quota is exact.</summary>
     private const int MaxWalk = 10_000;
 
-    private long _outputAtStart;
+    /// <summary>The peer, if it checks this server's history and tree against other servers'.</summary>
+    private readonly ZabPeer? _ensemble = context.Peer as ZabPeer;
 
     /// <summary>
     /// Whether the remaining transactions were left for the next turn. Each one can count znodes and notify every client, and the runtime
@@ -20,21 +21,14 @@ internal sealed class CommitDelivery(
     /// </summary>
     public bool IsOverBudget { get; private set; }
 
-    public void DeliverStandalone()
+    public void Deliver()
     {
-        ResetBudget();
-        while (!IsOverBudget && proposer.TryTakeCommitted(out Proposal proposal))
-        {
-            applier.Apply(proposal);
-            CheckBudget();
-        }
-    }
-
-    public void Deliver(ZabPeer ensemble)
-    {
-        ResetBudget();
+        applied.State.Quotas.Walked = 0;
+        IsOverBudget = false;
+        long outputLimit = context.Options.MaxTurnOutputBytes;
+        long outputAtStart = context.Statistics.OutputBytes;
         Zxid first = applied.LastProcessed;
-        while (!IsOverBudget && !context.InFlight.IsHeldUp && ensemble.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
+        while (!IsOverBudget && !context.InFlight.IsHeldUp && context.Peer.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
         {
             if (zxid > unfinished.CommittedUpTo)
                 unfinished.Abandon();
@@ -42,12 +36,12 @@ internal sealed class CommitDelivery(
                 proposal = learnerWrites.Match(TransactionCodec.Read(entry));
             InvariantException.Require(proposal.Transaction.Header.Zxid == zxid,
                 "A history entry contains a transaction with a different zxid.");
-            ensemble.Guard.Delivered(applied.LastProcessed, zxid, proposal.Transaction.Header.Time);
+            _ensemble?.Guard.Delivered(applied.LastProcessed, zxid, proposal.Transaction.Header.Time);
             applier.Apply(proposal);
             if (context.Options.WriteDigests)
-                ensemble.Digests.Applied(zxid, applied.State.Tree.Digest);
+                _ensemble?.Digests.Applied(zxid, applied.State.Tree.Digest);
             syncs.AnswerReady();
-            CheckBudget();
+            IsOverBudget = applied.State.Quotas.Walked > MaxWalk || context.Statistics.OutputBytes - outputAtStart > outputLimit;
         }
 
         if (applied.LastProcessed != first)
@@ -60,18 +54,8 @@ internal sealed class CommitDelivery(
     /// <summary>Tells consensus the ensemble identity and the digest of the tree.</summary>
     public void DescribeTree()
     {
-        context.Ensemble?.Guard.See(EnsembleIdentity.Recall(applied.State, applied.LastProcessed));
+        _ensemble?.Guard.See(EnsembleIdentity.Recall(applied.State, applied.LastProcessed));
         if (context.Options.WriteDigests)
-            context.Ensemble?.Digests.Applied(applied.LastProcessed, applied.State.Tree.Digest);
+            _ensemble?.Digests.Applied(applied.LastProcessed, applied.State.Tree.Digest);
     }
-
-    private void ResetBudget()
-    {
-        applied.State.Quotas.Walked = 0;
-        IsOverBudget = false;
-        _outputAtStart = context.Statistics.OutputBytes;
-    }
-
-    private void CheckBudget() => IsOverBudget =
-        applied.State.Quotas.Walked > MaxWalk || context.Statistics.OutputBytes - _outputAtStart > context.Options.MaxTurnOutputBytes;
 }

@@ -46,7 +46,7 @@ internal sealed class Housekeeping(
         else if (!EnsembleIdentity.Read(applied.State.Tree, applied.LastProcessed).IsKnown)
         {
             long writtenAt = applied.State.Tree.Find(IdentityZnode.Path)?.Stat.Mzxid ?? 0;
-            TransactionRecord? record = EnsembleIdentity.TryRecover(context.Ensemble!.Guard.Identity.Id, pending);
+            TransactionRecord? record = EnsembleIdentity.TryRecover(context.Ensemble.Guard.Identity.Id, pending);
             context.Trace(record is null ? TraceKind.IdentityLost : TraceKind.IdentityRecovered, writtenAt, "");
             if (record is not null)
                 proposer.Propose(record);

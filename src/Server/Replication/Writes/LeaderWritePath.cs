@@ -9,8 +9,7 @@ internal sealed class LeaderWritePath(
 {
     public void OpenSession(ClientLink? link, long id, int timeout)
     {
-        if (context.Ensemble is not null)
-            owners.OpeningProposed(id, context.OwnSid);
+        owners.OpeningProposed(id, context.OwnSid);
         proposer.Begin();
         var write = new ClientWrite(id, 0, OperationTable.ForTransaction(OpCode.CreateSession), link, context.Now);
         proposer.Propose(new CreateSessionTransaction(timeout), write);
@@ -25,7 +24,7 @@ internal sealed class LeaderWritePath(
         ClientLink link = write.Link!;
         PendingChanges pending = proposer.Begin();
         ErrorCode error = write.Refusal;
-        if (error == ErrorCode.Ok && context.Ensemble is not null)
+        if (error == ErrorCode.Ok)
             error = owners.Check(write.Session, context.OwnSid, SessionOwners.AsOf(link, applied), write.Operation);
 
         TransactionRecord record;

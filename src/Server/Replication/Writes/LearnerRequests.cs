@@ -53,7 +53,7 @@ internal sealed class LearnerRequests(
         {
             _revalidations.Dequeue();
             if (applied.TryGetLiveSession(next.Request.SessionId, out _))
-                context.Ensemble!.Outbox.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
+                context.Ensemble.Outbox.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
             else
                 syncs.ConfirmLeader(new SessionQuery(next.Request, Link: null, Password: null, next.Learner));
         }
@@ -68,7 +68,7 @@ internal sealed class LearnerRequests(
         if (applied.TryGetLiveSession(request.SessionId, out _))
             Revalidate(learner, request);
         else
-            context.Ensemble!.Outbox.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
+            context.Ensemble.Outbox.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
     }
 
     public void TakeHeldBack()
@@ -115,7 +115,7 @@ internal sealed class LearnerRequests(
     private void HoldBack(in HeldBack request, int length)
     {
         _heldBackBytes += length;
-        if (_heldBackBytes <= context.Ensemble!.Options.MaxHeldBytes)
+        if (_heldBackBytes <= context.Ensemble.Options.MaxHeldBytes)
         {
             _heldBack.Enqueue(request);
             return;

@@ -29,7 +29,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     /// <summary>Sends a request with the identities of its caller, which is null for the server's own requests.</summary>
     public void Send(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, ClientLink? caller)
     {
-        bool isSent = context.Ensemble!.TryForward(
+        bool isSent = context.Ensemble.TryForward(
             header, record, caller?.AuthIds, caller is null ? null : SessionOwners.AsOf(caller, applied));
         InvariantException.Require(isSent, "Clients are being served, but there is no leader to forward requests to.");
     }
@@ -52,7 +52,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         if (!serving.Status.LeaderIsOwn && (isLate || header.Type == OpCode.Auth))
             RelayAsFailure(observer, header);
         else
-            context.Ensemble!.RequireMaster().PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);
+            context.Ensemble.RequireMaster().PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);
     }
 
     public void Relay(PeerLink observer, RevalidateRequest request)
@@ -60,12 +60,12 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         if (connections.TryGet(request.SessionId, out ClientLink? link))
             connections.CloseMoved(link, $"observer {observer.Sid}");
         NoteMove(request.SessionId, observer.Sid);
-        context.Ensemble!.RequireMaster().PassOn(observer, request);
+        context.Ensemble.RequireMaster().PassOn(observer, request);
     }
 
     public void NoteMove(long session, long sid)
     {
-        if (context.Ensemble!.ObserverMaster is not null)
+        if (context.Ensemble.ObserverMaster is not null)
             context.InFlight.MovedWithin[session] = sid;
     }
 
@@ -104,6 +104,6 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         BinaryPrimitives.WriteInt32BigEndian(request[12..], (int)OpCode.Delete);
         BinaryPrimitives.WriteInt32BigEndian(request[16..], 0);
         BinaryPrimitives.WriteInt32BigEndian(request[20..], -1);
-        context.Ensemble!.RequireMaster().PassOn(observer, QuorumPacketWriter.NoZxid, request, [0xFF, 0xFF, 0xFF, 0xFF]);
+        context.Ensemble.RequireMaster().PassOn(observer, QuorumPacketWriter.NoZxid, request, [0xFF, 0xFF, 0xFF, 0xFF]);
     }
 }

@@ -23,7 +23,7 @@ internal readonly record struct Proposal(
 /// <summary>Gives a validated change its zxid, appends it to the log, and remembers it until it is applied.</summary>
 internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 {
-    private readonly HandoverDetector _handovers = new();
+    private readonly HandoverDetector? _handovers = context.IsStandalone ? new() : null;
     private PendingChanges _pending = NewPendingChanges(context, applied.State);
 
     /// <summary>Begins the next transaction.</summary>
@@ -57,7 +57,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         writer.Flush();
         log.Entries.Add(new LogEntrySpan(zxid, offset, log.Bytes.Length - offset));
         context.Peer.Propose(zxid, log.Bytes.WrittenSpan[offset..]);
-        context.Outbox.JoinsQueue = _handovers.JoinsQueue(record, applied.State.Tree, context.Now);
+        context.Outbox.JoinsQueue = _handovers?.JoinsQueue(record, applied.State.Tree, context.Now) == true;
         int clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset;
         context.InFlight.ProposedBytes += clientBytes;
         context.InFlight.Proposals.Enqueue(
@@ -70,18 +70,16 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     }
 
     /// <summary>Takes the oldest proposal if it has this zxid. A member's history also contains entries of other leaders.</summary>
-    public bool TryTake(Zxid zxid, out Proposal proposal) =>
-        context.InFlight.Proposals.TryPeek(out proposal) && proposal.Transaction.Header.Zxid == zxid && RemoveOldest(proposal);
-
-    /// <summary>On a standalone server, takes the oldest proposal if it is committed and not held up.</summary>
-    public bool TryTakeCommitted(out Proposal proposal)
+    public bool TryTake(Zxid zxid, out Proposal proposal)
     {
         RequestsInFlight inFlight = context.InFlight;
-        if (!inFlight.Proposals.TryPeek(out proposal) || proposal.Transaction.Header.Zxid > context.Peer.LastCommitted || inFlight.IsHeldUp)
+        if (!inFlight.Proposals.TryPeek(out proposal) || proposal.Transaction.Header.Zxid != zxid)
             return false;
 
-        _handovers.Committed(proposal.Transaction.Record, context.Now);
-        return RemoveOldest(proposal);
+        inFlight.Proposals.Dequeue();
+        inFlight.ProposedBytes -= proposal.ClientBytes;
+        _handovers?.Committed(proposal.Transaction.Record, context.Now);
+        return true;
     }
 
     /// <summary>Drops the pending changes that the tree now contains.</summary>
@@ -94,20 +92,14 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         new(state.Tree, state.Quotas, context.Options.Rules)
         {
             MaxEphemeralBytes = context.Options.MaxEphemeralBytes,
-            Room = new EntryRoom(context.Options.MaxBufferBytes, context.Ensemble?.SizeLimit),
+            Room = new EntryRoom(context.Options.MaxBufferBytes, (context.Peer as ZabPeer)?.SizeLimit),
             Growth = new GrowthGuard(state.Tree, context.Options.MaxTreeBytes)
             {
                 Reserve = new GrowthReserve(context.Options.TreeReserveBytes),
                 Rejected = () => context.Statistics.GrowthRejected++,
             },
-            Ensemble = context.Ensemble is null ? null : new LedEnsemble(context.Ensemble),
+            Ensemble = context.Peer is ZabPeer ensemble ? new LedEnsemble(ensemble) : null,
         };
-
-    private bool RemoveOldest(in Proposal proposal)
-    {
-        context.InFlight.ProposedBytes -= proposal.ClientBytes;
-        return context.InFlight.Proposals.TryDequeue(out _);
-    }
 
     private void TraceNotices()
     {

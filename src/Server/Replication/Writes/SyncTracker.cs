@@ -48,7 +48,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
     /// <summary>Leader: starts a learner's sync, which consensus answers.</summary>
     public void StartFor(PeerLink learner)
     {
-        context.Ensemble!.ConfirmSync(learner);
+        context.Ensemble.ConfirmSync(learner);
         HasNew = true;
     }
 
@@ -60,7 +60,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
     {
         context.InFlight.Syncs.Enqueue(new PendingSync(null, 0, "", 0, query));
         HasNew = true;
-        context.Ensemble!.ConfirmSync(null);
+        context.Ensemble.ConfirmSync(null);
     }
 
     /// <summary>Confirms the oldest unconfirmed sync. It still waits for committed transactions that are not on this disk yet.</summary>
@@ -88,7 +88,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
         context.InFlight.Syncs.Enqueue(sync);
         HasNew = true;
         if (serving.IsLeading)
-            context.Ensemble!.ConfirmSync(null);
+            context.Ensemble.ConfirmSync(null);
         else
             learnerWrites.Send(new ForwardedRequestHeader(sync.Link!.SessionId, sync.Xid, OpCode.Sync), record, sync.Link);
     }

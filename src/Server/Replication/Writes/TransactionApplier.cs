@@ -22,7 +22,7 @@ internal sealed class TransactionApplier(
         proposal.Audit?.Report(transaction.Record, result.Error, context.Outbox);
         context.Statistics.Propagation.Add(context.Time.WallMilliseconds - transaction.Header.Time);
         context.Statistics.Namespaces?.AddWrite(transaction.Record);
-        if (context.Ensemble is not null)
+        if (!context.IsStandalone)
             CheckDigest(transaction);
         proposer.Settle();
 
@@ -38,7 +38,7 @@ internal sealed class TransactionApplier(
             SessionEnded(proposal.Link, session);
         else if (proposal.Link is { } link)
             dispatcher.AnswerQueued(link);
-        else if (context.Ensemble is not null)
+        else
             DetectMove(transaction);
     }
 
@@ -92,18 +92,18 @@ internal sealed class TransactionApplier(
         Zxid zxid = transaction.Header.Zxid;
         if (digest == applied.State.Tree.Digest)
         {
-            context.Ensemble!.Guard.MatchedAt = zxid;
+            context.Ensemble.Guard.MatchedAt = zxid;
             return;
         }
 
         context.Statistics.DigestMismatches++;
         string detail = $"after {zxid} the tree's digest is {applied.State.Tree.Digest:x}, but the transaction records {digest:x}";
         context.Trace(TraceKind.DigestMismatch, zxid.Value, detail);
-        if (context.Ensemble!.Status is not { IsEstablished: true, LeaderIsOwn: true } status || zxid.Epoch != status.Epoch)
+        if (context.Ensemble.Status is not { IsEstablished: true, LeaderIsOwn: true } status || zxid.Epoch != status.Epoch)
             return;
 
         if (context.Options.StopOnDigestMismatch)
             throw new InvariantException($"The local tree differs from the leader's: {detail}.");
-        context.Ensemble!.Digests.Mismatch();
+        context.Ensemble.Digests.Mismatch();
     }
 }

@@ -43,7 +43,8 @@ internal sealed class WriteRouter(
     }
 
     /// <summary>Whether an Apache leader would drop this member's connection on receiving the request.</summary>
-    public bool IsTooLargeToForward(ReadOnlySpan<byte> frame) => context.Ensemble?.SizeLimit.MayForward(frame.Length) == false;
+    public bool IsTooLargeToForward(ReadOnlySpan<byte> frame) =>
+        !context.IsStandalone && !context.Ensemble.SizeLimit.MayForward(frame.Length);
 
     /// <summary>Starts a write again that the previous leader never proposed. This member may be the new leader.</summary>
     public void Restart(in ClientWrite write, byte[] record)
