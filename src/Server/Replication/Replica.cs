@@ -164,7 +164,7 @@ internal sealed class Replica : IPeerEvents
     /// <param name="certificateSubject">The RFC 2253 subject of its verified client certificate, if it has one.</param>
     public void Accept(ClientLink link, string? certificateSubject = null)
     {
-        link.Enter(_replies, _context.Options, certificateSubject);
+        link.Enter(_replies, _context, certificateSubject);
         _connections.Add(link);
     }
 

@@ -82,8 +82,8 @@ internal sealed class ClientGate(
         }
         else
         {
-            AreClientsHeld = link.IsHeld = true;
-            link.HeldHandshake = request;
+            AreClientsHeld = true;
+            link.HoldHandshake(request);
             _holdHandshakesUntil = Math.Min(_holdHandshakesUntil, context.Now + HandshakeHold);
         }
     }
@@ -152,8 +152,8 @@ internal sealed class ClientGate(
     private void Hold()
     {
         AreClientsHeld = true;
-        foreach (ClientLink link in connections.All)
-            link.IsHeld |= link.Stage == LinkStage.Serving;
+        foreach (ClientLink link in connections.All.Where(static link => link.Stage == LinkStage.Serving))
+            link.Hold();
     }
 
     private void Resume()
@@ -175,11 +175,9 @@ internal sealed class ClientGate(
 
     private void Release(ClientLink link)
     {
-        link.IsHeld = false;
         context.Outbox.MarkDirty(link);
-        if (link.HeldHandshake is { } handshake)
+        if (link.Release() is { } handshake)
         {
-            link.HeldHandshake = null;
             handshakes.Connect(link, handshake);
             return;
         }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
@@ -49,33 +50,33 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     public long EventBytes { get; set; }
 
     /// <summary>Set by the replica to close the connection once <see cref="Output"/> is sent.</summary>
-    public CloseReason Close { get; set; }
+    public CloseReason Close { get; private set; }
 
     /// <summary>Whether the link is in <see cref="ReplicaOutbox.Dirty"/>.</summary>
     public bool IsDirty { get; set; }
 
     /// <summary>The number of unanswered requests. The runtime stops reading above a limit.</summary>
-    public int Outstanding { get; set; }
+    public int Outstanding => Queue.Count;
 
     /// <summary>Whether the handshake is still unanswered. The runtime must not submit frames meanwhile.</summary>
     public bool AwaitsSession => Stage == LinkStage.AwaitingSession;
 
     /// <summary>Whether the connection waits for a leader. The runtime must not submit frames meanwhile.</summary>
-    public bool IsHeld { get; set; }
+    public bool IsHeld { get; private set; }
 
     /// <summary>The runtime's object for this connection. The replica does not use it.</summary>
     public object? Owner { get; init; }
 
-    internal LinkStage Stage { get; set; }
+    internal LinkStage Stage { get; private set; }
 
     /// <summary>The session; null until the handshake has found it.</summary>
-    internal Session? Session { get; set; }
+    internal Session? Session { get; private set; }
 
     /// <summary>Whether a transaction has shown that the session moved to another server.</summary>
-    internal bool IsLeft { get; set; }
+    internal bool IsLeft { get; private set; }
 
     /// <summary>The handshake, while it waits for a leader.</summary>
-    internal ConnectRequest? HeldHandshake { get; set; }
+    internal ConnectRequest? HeldHandshake { get; private set; }
 
     internal SessionQueue Queue { get; } = new();
 
@@ -101,7 +102,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     internal bool KnowsReadOnly { get; set; }
 
     /// <summary>Whether the connection was admitted in read-only mode.</summary>
-    internal bool IsReadOnly { get; set; }
+    internal bool IsReadOnly { get; private set; }
 
     public LinkStatistics Statistics { get; } = new();
 
@@ -131,11 +132,76 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     public override bool MayRead(Acl[] acl) => AccessControl.Allows(acl, Permissions.Read, Identities);
 
     /// <summary>Attaches the connection to a replica.</summary>
-    internal void Enter(ReplyWriter replies, ReplicaOptions options, string? certificateSubject)
+    internal void Enter(ReplyWriter replies, ReplicaContext context, string? certificateSubject)
     {
+        Queue.Totals = context.Statistics;
         _replies = replies;
-        _maxOutputBytes = options.MaxOutputBytes;
-        _identities = new Identities(options.Access, RemoteAddress.Address, certificateSubject);
+        _maxOutputBytes = context.Options.MaxOutputBytes;
+        _identities = new Identities(context.Options.Access, RemoteAddress.Address, certificateSubject);
+    }
+
+    /// <summary>Sets the session. An upgrade replaces a local session with the global one of the same id.</summary>
+    internal void Bind(Session session)
+    {
+        Debug.Assert(Session is null || Session.Id == session.Id, "A connection belongs to one session.");
+        Session = session;
+    }
+
+    /// <summary>Keeps the handshake until there is a leader.</summary>
+    internal void HoldHandshake(in ConnectRequest request)
+    {
+        Debug.Assert(Stage == LinkStage.Connecting && !IsHeld, "A connection has one handshake.");
+        (IsHeld, HeldHandshake) = (true, request);
+    }
+
+    internal void AwaitSession()
+    {
+        Debug.Assert(Stage is LinkStage.Connecting or LinkStage.AwaitingSession && !IsHeld, "Only a started handshake can wait.");
+        Stage = LinkStage.AwaitingSession;
+    }
+
+    internal void Admit(bool isReadOnly)
+    {
+        Debug.Assert(Stage is LinkStage.Connecting or LinkStage.AwaitingSession && !IsHeld, "Only a started handshake can be accepted.");
+        Debug.Assert(Session is not null, "A connection is bound before it is admitted.");
+        (Stage, IsReadOnly) = (LinkStage.Serving, isReadOnly);
+    }
+
+    /// <summary>Stops the connection's requests until there is a leader.</summary>
+    internal void Hold()
+    {
+        Debug.Assert(Stage == LinkStage.Serving, "Only an admitted connection has requests to hold.");
+        IsHeld = true;
+    }
+
+    /// <summary>Ends the hold. Returns the handshake if that was held, which the caller must now process.</summary>
+    internal ConnectRequest? Release()
+    {
+        Debug.Assert(IsHeld && Stage == (HeldHandshake is null ? LinkStage.Serving : LinkStage.Connecting), "The connection is not held.");
+        ConnectRequest? handshake = HeldHandshake;
+        (IsHeld, HeldHandshake) = (false, null);
+        return handshake;
+    }
+
+    internal void MarkMoved()
+    {
+        Debug.Assert(this is { Stage: LinkStage.Serving, Session.IsLocal: false }, "Only an admitted global session can move.");
+        IsLeft = true;
+    }
+
+    /// <summary>Asks the runtime to close the connection. The first reason is kept.</summary>
+    internal void RequestClose(CloseReason reason)
+    {
+        if (Close == CloseReason.None)
+            Close = reason;
+    }
+
+    /// <summary>Enters the final stage, and drops the unanswered requests.</summary>
+    internal void MarkClosed()
+    {
+        Debug.Assert(Stage != LinkStage.Closed, "A connection is closed once.");
+        Stage = LinkStage.Closed;
+        Queue.Clear();
     }
 
     /// <inheritdoc/>

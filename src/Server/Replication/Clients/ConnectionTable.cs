@@ -29,7 +29,7 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     /// <summary>Makes a connection the one of its session.</summary>
     public void Bind(ClientLink link, Session session)
     {
-        link.Session = session;
+        link.Bind(session);
         _bySession[session.Id] = link;
     }
 
@@ -44,8 +44,7 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     /// <summary>Closes a connection once its output is sent. The first reason is kept.</summary>
     public void Close(ClientLink link, CloseReason reason)
     {
-        if (link.Close == CloseReason.None)
-            link.Close = reason;
+        link.RequestClose(reason);
         context.Outbox.MarkDirty(link);
         Detach(link);
     }
@@ -82,14 +81,9 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
         if (link.Stage == LinkStage.Closed)
             return;
 
-        link.Stage = LinkStage.Closed;
+        context.Statistics.StaleRequestsDropped += link.Queue.Waiting;
+        link.MarkClosed();
         applied.State.Watches!.RemoveAll(link);
-        int inFlight = link.Queue.Count - link.Queue.Waiting;
-        context.Statistics.StaleRequestsDropped += link.Outstanding - inFlight;
-        context.Statistics.Outstanding -= link.Outstanding;
-        link.Outstanding = 0;
-        context.Statistics.WaitingBytes -= link.WaitingBytes;
-        link.Queue.Clear();
         if (link.Session is { } session && TryGet(session.Id, out ClientLink? bound) && ReferenceEquals(bound, link))
             _bySession.Remove(session.Id);
     }

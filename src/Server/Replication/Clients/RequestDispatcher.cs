@@ -1,3 +1,4 @@
+using System.Buffers;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
@@ -79,7 +80,6 @@ internal sealed class RequestDispatcher(
             return;
 
         link.Queue.CompleteWrite();
-        AddOutstanding(link, -1);
         ErrorCode error = result.Error == ErrorCode.Ok || proposal.Refusal == ErrorCode.Ok ? result.Error : proposal.Refusal;
 
         // As in Apache, clients never see this error code.
@@ -92,7 +92,6 @@ internal sealed class RequestDispatcher(
     public void CompleteSync(ClientLink link, in PendingSync sync)
     {
         link.Queue.CompleteSync();
-        AddOutstanding(link, -1);
         replies.SendSync(link, sync);
         AnswerQueued(link);
     }
@@ -131,9 +130,10 @@ internal sealed class RequestDispatcher(
                 return;
             }
 
-            AddOutstanding(link, -1);
+            // The request leaves the queue first, because its response can close the connection and clear the queue.
+            byte[] buffer = link.Queue.RemoveWaiting();
             Answer(link, frame, receivedAt, refusal);
-            context.Statistics.WaitingBytes -= link.Queue.RemoveWaiting();
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 
@@ -145,22 +145,13 @@ internal sealed class RequestDispatcher(
     private void Write(ClientLink link, RequestHeader header, WriteOperation write, ref JuteReader reader, ReadOnlySpan<byte> frame)
     {
         if (serving.RefusesWrites && !TryAdmitDespiteFullDisk(link, write, reader))
-        {
             RejectWrite(link, header, frame);
-        }
         else if (!serving.MayTakeWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader))
-        {
             Enqueue(link, frame, isChange: true);
-        }
         else if (writes.TryStart(link, header, write, ref reader, frame))
-        {
-            AddOutstanding(link, 1);
             link.Queue.AddWrite(frame.Length);
-        }
         else
-        {
             AnswerInOrder(link, frame);
-        }
     }
 
     private bool TryAdmitDespiteFullDisk(ClientLink link, WriteOperation write, JuteReader reader) =>
@@ -169,18 +160,11 @@ internal sealed class RequestDispatcher(
     private void Sync(ClientLink link, RequestHeader header, ReadOnlySpan<byte> frame)
     {
         if (!serving.MayTakeWrites || link.Queue.HoldsSyncs)
-        {
             Enqueue(link, frame, isChange: true);
-        }
         else if (syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]))
-        {
-            AddOutstanding(link, 1);
             link.Queue.AddSync();
-        }
         else
-        {
             AnswerInOrder(link, frame);
-        }
     }
 
     /// <summary>Starts the write or sync at the head of the queue, if it can start now.</summary>
@@ -200,7 +184,7 @@ internal sealed class RequestDispatcher(
                 return true;
             case WriteOperation write when writes.TryStart(link, header, write, ref reader, frame):
             case SyncOperation when syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]):
-                context.Statistics.WaitingBytes -= link.Queue.BeginWaiting(isSync: header.Type == OpCode.Sync);
+                link.Queue.BeginWaiting(isSync: header.Type == OpCode.Sync);
                 return true;
             default:
                 return false;
@@ -227,8 +211,6 @@ internal sealed class RequestDispatcher(
 
     private void Enqueue(ClientLink link, ReadOnlySpan<byte> frame, bool isChange, ErrorCode refusal = ErrorCode.Ok)
     {
-        AddOutstanding(link, 1);
-        context.Statistics.WaitingBytes += frame.Length;
         long answer = isChange ? 0 : ReplySize.Estimate(link, context.ReaderOf(frame), applied.State, link.Queue.RequestBytes) ?? 0;
         link.Queue.AddWaiting(frame, context.Now, refusal, isChange, answer);
     }
@@ -264,11 +246,5 @@ internal sealed class RequestDispatcher(
                     link, CloseReason.UnknownOperation, TraceKind.ProtocolViolation, $"unknown operation code {(int)header.Type}");
                 break;
         }
-    }
-
-    private void AddOutstanding(ClientLink link, int count)
-    {
-        link.Outstanding += count;
-        context.Statistics.Outstanding += count;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class SessionQueue
         WaitingChange,
     }
 
+    /// <summary>The server's statistics. Only this class changes their counts of outstanding requests and waiting bytes.</summary>
+    public ReplicaStatistics? Totals { private get; set; }
+
     public bool IsEmpty => Count == 0;
 
     /// <summary>The number of requests, in flight or waiting.</summary>
@@ -78,6 +81,7 @@ internal sealed class SessionQueue
         frame.CopyTo(copy);
         Waiting++;
         WaitingBytes += frame.Length;
+        Totals!.WaitingBytes += frame.Length;
         WaitingAnswers += answer;
         if (isChange)
             _waitingChanges++;
@@ -112,20 +116,16 @@ internal sealed class SessionQueue
     public bool IsChangeNext => Count > 0 && _entries[_head].Kind == EntryKind.WaitingChange;
 
     /// <summary>Removes the request that <see cref="TryPeekWaiting"/> returned.</summary>
-    /// <returns>Its size; 0 if the queue was cleared in the meantime.</returns>
-    public int RemoveWaiting()
+    /// <returns>The request's buffer, which the caller returns to the shared pool after it has responded.</returns>
+    public byte[] RemoveWaiting()
     {
-        if (Count == 0 || _entries[_head].Frame is null)
-            return 0;
-
-        Entry entry = _entries[_head];
+        byte[] frame = EndWait(_entries[_head]);
         RemoveHead();
-        return Forget(entry);
+        return frame;
     }
 
     /// <summary>Marks the request that <see cref="TryPeekWaiting"/> returned as in flight.</summary>
-    /// <returns>Its size.</returns>
-    public int BeginWaiting(bool isSync)
+    public void BeginWaiting(bool isSync)
     {
         Entry entry = _entries[_head];
         int length = isSync ? 0 : entry.Length;
@@ -134,7 +134,7 @@ internal sealed class SessionQueue
         _pending++;
         if (isSync)
             _pendingSyncs++;
-        return Forget(entry);
+        ArrayPool<byte>.Shared.Return(EndWait(entry));
     }
 
     public void Clear()
@@ -142,7 +142,7 @@ internal sealed class SessionQueue
         for (; Count > 0; RemoveHead())
         {
             if (_entries[_head].Frame is not null)
-                Forget(_entries[_head]);
+                ArrayPool<byte>.Shared.Return(EndWait(_entries[_head]));
         }
 
         _pending = 0;
@@ -160,15 +160,15 @@ internal sealed class SessionQueue
         _pending--;
     }
 
-    private int Forget(in Entry entry)
+    private byte[] EndWait(in Entry entry)
     {
         Waiting--;
         WaitingBytes -= entry.Length;
+        Totals!.WaitingBytes -= entry.Length;
         WaitingAnswers -= entry.Answer;
         if (entry.Kind == EntryKind.WaitingChange)
             _waitingChanges--;
-        ArrayPool<byte>.Shared.Return(entry.Frame!);
-        return entry.Length;
+        return entry.Frame!;
     }
 
     private void Add(in Entry entry)
@@ -177,6 +177,7 @@ internal sealed class SessionQueue
             Grow();
         _entries[(_head + Count) & (_entries.Length - 1)] = entry;
         Count++;
+        Totals!.Outstanding++;
     }
 
     private void RemoveHead()
@@ -184,6 +185,7 @@ internal sealed class SessionQueue
         _entries[_head] = default;
         _head = (_head + 1) & (_entries.Length - 1);
         Count--;
+        Totals!.Outstanding--;
     }
 
     private void Grow()

@@ -49,7 +49,7 @@ internal sealed class HandshakeHandler(
         }
         else
         {
-            link.Stage = LinkStage.AwaitingSession;
+            link.AwaitSession();
             writes.OpenSession(link, sessions.NextId(), timeout);
         }
     }

@@ -66,7 +66,7 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
 
         global.NegotiatedMilliseconds = local.NegotiatedMilliseconds;
         if (connections.TryGet(global.Id, out ClientLink? link))
-            link.Session = global;
+            link.Bind(global);
         return true;
     }
 

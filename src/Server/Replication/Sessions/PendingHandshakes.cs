@@ -20,9 +20,9 @@ internal sealed class PendingHandshakes(
     public void Admit(ClientLink link, Session session)
     {
         connections.Bind(link, session);
-        link.Stage = LinkStage.Serving;
-        link.IsReadOnly = serving.IsReadOnly;
-        link.IsHeld = !serving.IsReadOnly && !serving.MayTakeWrites;
+        link.Admit(serving.IsReadOnly);
+        if (!serving.IsReadOnly && !serving.MayTakeWrites)
+            link.Hold();
         Respond(link, session.NegotiatedMilliseconds, session.Id, context.Options.Passwords.For(session.Id));
     }
 
@@ -37,21 +37,21 @@ internal sealed class PendingHandshakes(
     public void AdmitAfter(ClientLink link, Session session, Zxid until)
     {
         connections.Bind(link, session);
-        link.Stage = LinkStage.AwaitingSession;
+        link.AwaitSession();
         Waiting.Returning.Enqueue(link, until);
     }
 
     public void AdmitAfterForwarded(ClientLink link, Session session)
     {
         connections.Bind(link, session);
-        link.Stage = LinkStage.AwaitingSession;
+        link.AwaitSession();
         Waiting.ReturningLocal.Enqueue((context.InFlight.Forwarded.Sent, link));
     }
 
     /// <summary>Leader: holds the client of an unknown session until a quorum has confirmed this leader.</summary>
     public void ConfirmBeforeRejecting(ClientLink link, long id, byte[]? password, int timeout)
     {
-        link.Stage = LinkStage.AwaitingSession;
+        link.AwaitSession();
         syncs.ConfirmLeader(new SessionQuery(new RevalidateRequest(id, timeout), link, password, Learner: null));
     }
 
@@ -61,7 +61,7 @@ internal sealed class PendingHandshakes(
         if (Waiting.Validating.TryGetValue(id, out (Reconnect Client, int Queries) earlier) && earlier.Client.Link.AwaitsSession)
             connections.Close(earlier.Client.Link, CloseReason.SessionMovedHere);
 
-        link.Stage = LinkStage.AwaitingSession;
+        link.AwaitSession();
         Waiting.Validating[id] = (new Reconnect(id, link, timeout), earlier.Queries + 1);
         learnerWrites.NoteMove(id, context.OwnSid);
         bool isSent = context.Ensemble.TryAskRevalidation(new RevalidateRequest(id, timeout));

@@ -76,7 +76,7 @@ internal sealed class TransactionApplier(
         if (connections.TryGet(transaction.Header.SessionId, out ClientLink? link)
             && link is { Stage: LinkStage.Serving, Session.IsLocal: false })
         {
-            link.IsLeft = true;
+            link.MarkMoved();
         }
     }
 

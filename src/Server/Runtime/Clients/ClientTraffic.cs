@@ -258,7 +258,9 @@ internal sealed class ClientTraffic
 
             client.SentHandshake = true;
             budget.Take(frame.Length);
-            _largeReads.Receive(client, frame);
+            long workBefore = _largeReads.WorkFor(client.Link);
+            _replica.Receive(client.Link, frame);
+            _largeReads.Charge(client, workBefore);
             _admission.Track(client, frame.Length);
             if (client.Link.Close != CloseReason.None)
                 return false;

@@ -68,12 +68,13 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
         return true;
     }
 
-    /// <summary>Hands a request to the replica, and counts its cost if it was a large read.</summary>
-    public void Receive(ConnectedClient client, ReadOnlySpan<byte> frame)
+    /// <summary>A running total of the work done for a connection, in bytes. Its growth during a request is that request's cost.</summary>
+    public long WorkFor(ClientLink link) => link.Output.Length + link.WaitingAnswers + (replica.State.Tree.Visited * CostOfVisit);
+
+    /// <summary>Charges the request that the replica has just handled to the slice, if it was a large read.</summary>
+    public void Charge(ConnectedClient client, long workBefore)
     {
-        long before = WorkFor(client.Link);
-        replica.Receive(client.Link, frame);
-        long cost = WorkFor(client.Link) - before;
+        long cost = WorkFor(client.Link) - workBefore;
         if (cost < LargeResponse)
             return;
 
@@ -101,8 +102,6 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
             _pausedUntil = _now + (2 * duration);
         _applied = replica.LastProcessed;
     }
-
-    private long WorkFor(ClientLink link) => link.Output.Length + link.WaitingAnswers + (replica.State.Tree.Visited * CostOfVisit);
 
     private bool IsLarge(ConnectedClient client)
     {

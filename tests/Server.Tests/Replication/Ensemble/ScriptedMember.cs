@@ -91,7 +91,7 @@ internal sealed class ScriptedMember : IClientHost
     public void DisconnectClients()
     {
         foreach ((ClientLink link, _) in _clients)
-            link.Close = CloseReason.Stopping;
+            link.RequestClose(CloseReason.Stopping);
         _clients.Clear();
     }
 
