@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 
@@ -39,6 +40,7 @@ internal sealed class ServingState(ReplicaContext context)
     /// <summary>Starts serving in the role of <see cref="Status"/>.</summary>
     public void Start()
     {
+        Debug.Assert(Status.IsEstablished && !IsReadOnly, "Serving needs an established leader, which ends read-only mode.");
         IsServing = true;
         IsLeading = Status.State == PeerState.Leading;
     }

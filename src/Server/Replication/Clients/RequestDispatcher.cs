@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
@@ -32,6 +33,8 @@ internal sealed class RequestDispatcher(
             connections.CloseMalformed(link, $"a frame of {frame.Length} bytes is too short");
             return;
         }
+
+        Debug.Assert(link.Stage == LinkStage.Serving, "Only an admitted connection sends requests.");
 
         // A closing session's requests are dropped. Its connection is closed when the close is committed.
         Session session = link.Session!;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Replication;
@@ -56,6 +57,7 @@ internal sealed class SessionQueue
     /// <summary>Adds a write of <paramref name="length"/> bytes that was proposed or forwarded.</summary>
     public void AddWrite(int length)
     {
+        Debug.Assert(!HoldsWrites, "A write never overtakes a sync or a queued write.");
         _pending++;
         _writeBytes += length;
         Add(new Entry(EntryKind.Write, null, length, 0, ErrorCode.Ok, 0));
@@ -64,6 +66,7 @@ internal sealed class SessionQueue
     /// <summary>Adds a sync that has started.</summary>
     public void AddSync()
     {
+        Debug.Assert(!HoldsSyncs, "A sync never overtakes a queued write.");
         _pending++;
         _pendingSyncs++;
         Add(new Entry(EntryKind.Sync, null, 0, 0, ErrorCode.Ok, 0));
@@ -178,6 +181,7 @@ internal sealed class SessionQueue
         _entries[(_head + Count) & (_entries.Length - 1)] = entry;
         Count++;
         Totals!.Outstanding++;
+        Debug.Assert(Count == _pending + Waiting, "Each request is either in flight or waiting.");
     }
 
     private void RemoveHead()

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
@@ -36,6 +37,7 @@ internal sealed class CommitDelivery(
                 proposal = learnerWrites.Match(TransactionCodec.Read(entry));
             InvariantException.Require(proposal.Transaction.Header.Zxid == zxid,
                 "A history entry contains a transaction with a different zxid.");
+            Debug.Assert(zxid <= context.Peer.LastCommitted, "Only committed transactions are applied.");
             _ensemble?.Guard.Delivered(applied.LastProcessed, zxid, proposal.Transaction.Header.Time);
             applier.Apply(proposal);
             if (context.Options.WriteDigests)

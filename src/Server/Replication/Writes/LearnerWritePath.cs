@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
@@ -19,6 +20,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
 
     public void Forward(in ClientWrite write, ReadOnlySpan<byte> record)
     {
+        Debug.Assert(context.InFlight.Proposals.Count == 0, "A role either proposes or forwards.");
         if (write.Operation is CloseSessionOperation)
             write.Link!.Session!.IsClosing = true;
         Forwarded.Add(write, record);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
@@ -44,6 +45,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         if (_pending.Notices.Count > 0)
             TraceNotices();
         Zxid zxid = context.Peer.LastProposed.Next;
+        Debug.Assert(_pending.Zxid == zxid, "A record is prepared for the zxid with which it is proposed.");
         var header = new TransactionHeader(write.Session, write.Xid, zxid, _pending.Time);
 
         // Apache records no digest with a failed request.
@@ -78,6 +80,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 
         inFlight.Proposals.Dequeue();
         inFlight.ProposedBytes -= proposal.ClientBytes;
+        Debug.Assert(inFlight.Proposals.Count > 0 || inFlight.ProposedBytes == 0, "Only proposals count as proposed bytes.");
         _handovers?.Committed(proposal.Transaction.Record, context.Now);
         return true;
     }
@@ -86,7 +89,11 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     public void Settle() => _pending.Settle(applied.LastProcessed);
 
     /// <summary>Drops all pending changes, so that writes are validated against the current tree alone.</summary>
-    public void Restart() => _pending = NewPendingChanges(context, applied.State);
+    public void Restart()
+    {
+        Debug.Assert(!context.InFlight.HasWrites, "The previous role's writes are abandoned first.");
+        _pending = NewPendingChanges(context, applied.State);
+    }
 
     private static PendingChanges NewPendingChanges(ReplicaContext context, CommittedState state) =>
         new(state.Tree, state.Quotas, context.Options.Rules)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
@@ -73,6 +74,7 @@ internal sealed class UnfinishedRequests(
         if (_parked is not { } parked)
             return;
 
+        Debug.Assert(serving.IsServing && !Exist, "Parked requests are sent only after the previous role is settled.");
         _parked = null;
         foreach ((ClientWrite write, byte[] record) in parked.Writes)
         {
