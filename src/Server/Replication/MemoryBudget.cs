@@ -11,13 +11,13 @@ namespace Coordination.Server.Replication;
 /// <param name="MaxRequest">The largest request in bytes. No buffer limit is too small for it.</param>
 internal sealed record MemoryBudget(long Limit, int MaxRequest)
 {
-    /// <summary>What the runtime and the buffers of a member that loads a snapshot under load need, whatever the limit is.</summary>
+    /// <summary>The memory that the runtime and the buffers need while a busy member loads a snapshot, at any limit.</summary>
     private const long FixedBytes = 64 << 20;
 
     /// <summary>The limit for the tree.</summary>
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
 
-    /// <summary>What locks, elections and registrations may add to a full tree.</summary>
+    /// <summary>The bytes that locks, elections and registrations may add to a full tree.</summary>
     public long ReserveBytes => Limit == long.MaxValue ? 0 : Math.Max(TreeBytes / 32, 256 << 10);
 
     /// <summary>The limit for <see cref="Replica.BytesInFlight"/>. The leader holds this much for each member that has writers.</summary>
@@ -47,7 +47,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
         MaxTurnOutputBytes = Math.Min(options.MaxTurnOutputBytes, BurstBytes),
     };
 
-    /// <summary>Limits what a member keeps for other members. <see cref="ReplicationLag"/> derives its limit from the backlog.</summary>
+    /// <summary>Limits the data buffered for other members. <see cref="ReplicationLag"/> derives its limit from the backlog.</summary>
     public ZabOptions Apply(ZabOptions options) => options with
     {
         MaxBacklogBytes = Lower(1 << 30, 8 * Unit),

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>What every part of a <see cref="Replica"/> needs: the settings, the time, consensus, and the places for effects.</summary>
+/// <summary>The state that all parts of a <see cref="Replica"/> share: settings, time, consensus, outbox and statistics.</summary>
 internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, ReplicaStatistics statistics)
 {
     public ReplicaOptions Options { get; } = options;

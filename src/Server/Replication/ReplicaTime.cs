@@ -5,7 +5,7 @@ namespace Coordination.Server.Replication;
 /// <param name="WallMilliseconds">Unix time, used for the ctime and mtime that clients see.</param>
 /// <param name="PeerOffset">
 /// How far the clock of the consensus protocol is ahead of the monotonic time. It is 0 unless the server has a manual clock. Elections must
-/// proceed while such a clock stands still, so the protocol then runs in real time.
+/// proceed while such a clock is paused, so the protocol then runs in real time.
 /// </param>
 internal readonly record struct ReplicaTime(long MonotonicMilliseconds, long WallMilliseconds, long PeerOffset = 0)
 {

@@ -4,7 +4,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The server's role, and what that role and its disk currently allow. A standalone server always serves and leads.</summary>
+/// <summary>The server's role, and the requests that it can accept now. A standalone server always serves and leads.</summary>
 internal sealed class ServingState(ReplicaContext context)
 {
     /// <summary>The role that consensus reported last.</summary>

@@ -9,7 +9,7 @@ internal sealed class MemoryMonitor(ReplicaStatistics statistics, ServerLog log)
     private const int WarningPercent = 75;
     private const int FullPercent = 95;
 
-    /// <summary>How far the tree must shrink below a mark before that mark is reported again.</summary>
+    /// <summary>How far the tree must shrink below a threshold before that threshold is reported again.</summary>
     private const int MarginPercent = 5;
 
     private readonly long _limit = statistics.MaxTreeBytes;

@@ -53,7 +53,7 @@ internal sealed class OutboxFlusher(
         return true;
     }
 
-    /// <summary>Tells the replica that the log is durable up to <paramref name="zxid"/>.</summary>
+    /// <summary>Notifies the replica that the log is durable up to <paramref name="zxid"/>.</summary>
     public void Persisted(Zxid zxid)
     {
         // The log thread's report on an earlier batch can arrive after an fsync on the loop thread.

@@ -4,7 +4,7 @@ using Coordination.Server.Sessions;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>What an audit record is about.</summary>
+/// <summary>The operation of an audit record.</summary>
 internal enum AuditOperation
 {
     Create,

@@ -5,7 +5,7 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// What the audit log needs to know about a write in flight. It is taken from the request, because a failed transaction has no path and no
+/// The audit log's description of a write in flight. It is taken from the request, because a failed transaction has no path and no
 /// transaction has the create mode. It does not refer to the connection, so a client cannot avoid the log by disconnecting.
 /// </summary>
 internal sealed class AuditedWrite

@@ -9,8 +9,8 @@ namespace Coordination.Server.Replication;
 /// requests stay unread. If no leader is found in time, they are disconnected, or are served in read-only mode.
 /// </summary>
 /// <remarks>
-/// Read-only mode shows what the member knows to be committed, which right after a start is its whole log. It does not affect the
-/// election, and it ends with it.
+/// Read-only mode serves the transactions known to be committed, which after a start is the whole log. It does not affect the
+/// election, and ends when the election does.
 /// </remarks>
 internal sealed class ClientGate(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
@@ -109,7 +109,7 @@ internal sealed class ClientGate(
     }
 
     /// <summary>
-    /// Holds clients during a leadership transfer, and resumes them if the transfer fails. Ends read-only mode once the member is kept out.
+    /// Holds clients during a leadership transfer, and resumes them if it fails. Ends read-only mode if the member's data is rejected.
     /// </summary>
     public void HoldOrResume()
     {
@@ -124,7 +124,7 @@ internal sealed class ClientGate(
             Resume();
     }
 
-    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A resting member holds no election.</summary>
+    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A member with a full disk holds no election.</summary>
     public void RescheduleReadOnly()
     {
         if (serving.IsReadOnly)
@@ -211,7 +211,7 @@ internal sealed class ClientGate(
     {
         _readOnlyFrom = long.MaxValue;
 
-        // A member must not present an empty or foreign tree as the truth.
+        // A member must not serve reads from an empty tree or from another ensemble's.
         if (context.Ensemble.IsKeptOut)
             return;
 

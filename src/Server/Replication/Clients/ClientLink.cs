@@ -83,16 +83,16 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     /// <summary>The earliest time for the next <see cref="QuorumProbe"/> while writes are rejected, in monotonic milliseconds.</summary>
     internal long NextProbeAt { get; set; }
 
-    /// <summary>Whether some of its queued reads were deferred to a later turn.</summary>
+    /// <summary>Whether some of the connection's queued reads were deferred to a later turn.</summary>
     internal bool IsBehind { get; set; }
 
     /// <summary>The number of requests that wait for an earlier write or sync.</summary>
     public int WaitingReads => Queue.Waiting;
 
-    /// <summary>The size of those requests.</summary>
+    /// <summary>The size of the waiting requests.</summary>
     public int WaitingBytes => Queue.WaitingBytes;
 
-    /// <summary>The estimated size of their responses.</summary>
+    /// <summary>The estimated size of the responses to the waiting requests.</summary>
     public long WaitingAnswers => Queue.WaitingAnswers;
 
     /// <summary>Whether the current transaction's events exceeded the limit. The connection is closed once it is applied.</summary>

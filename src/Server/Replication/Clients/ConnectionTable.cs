@@ -26,7 +26,7 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
         context.Statistics.Connections = _links.Count;
     }
 
-    /// <summary>Makes a connection the one of its session.</summary>
+    /// <summary>Registers a connection as the current connection of its session.</summary>
     public void Bind(ClientLink link, Session session)
     {
         link.Bind(session);

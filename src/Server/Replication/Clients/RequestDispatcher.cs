@@ -140,7 +140,7 @@ internal sealed class RequestDispatcher(
         }
     }
 
-    /// <summary>A check outside a multi is left out, because it is rejected as unimplemented in every mode.</summary>
+    /// <summary>A check outside a multi is not listed, because it is rejected as unimplemented in every mode.</summary>
     private static bool NeedsLeader(OpCode type) => type is OpCode.Sync or OpCode.Create or OpCode.Create2 or OpCode.CreateTtl
         or OpCode.CreateContainer or OpCode.Delete or OpCode.DeleteContainer or OpCode.SetData or OpCode.Reconfig or OpCode.SetAcl
         or OpCode.Multi;

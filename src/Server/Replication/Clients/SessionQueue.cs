@@ -39,7 +39,7 @@ internal sealed class SessionQueue
     /// <summary>The size of the waiting requests.</summary>
     public int WaitingBytes { get; private set; }
 
-    /// <summary>The estimated size of their responses.</summary>
+    /// <summary>The estimated size of the responses to the waiting requests.</summary>
     public long WaitingAnswers { get; private set; }
 
     /// <summary>The size of the writes in flight and of all waiting requests.</summary>
@@ -73,8 +73,6 @@ internal sealed class SessionQueue
     }
 
     /// <summary>Adds a copy of a request that has to wait.</summary>
-    /// <param name="frame">The request.</param>
-    /// <param name="receivedAt">When it arrived.</param>
     /// <param name="refusal">The error with which it will be rejected, or Ok.</param>
     /// <param name="isChange">Whether it is a write or a sync that cannot start yet.</param>
     /// <param name="answer">The estimated size of its response.</param>

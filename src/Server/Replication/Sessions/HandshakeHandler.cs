@@ -143,7 +143,7 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// A member that is newer than the secret cannot tell which sessions are older, but another member may accept Apache's password. While
+    /// A member added after the secret cannot tell which sessions predate it, but another member may accept Apache's password. While
     /// the session is live, the connection is closed without a reply, so that the client tries that member instead of giving up.
     /// </summary>
     private void RejectPassword(ClientLink link, long id, byte[]? password)

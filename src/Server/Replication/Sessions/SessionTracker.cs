@@ -180,7 +180,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         Local.Resume(upgrading);
     }
 
-    /// <summary>Forgets what was known about sessions only for the previous leader.</summary>
+    /// <summary>Discards the session activity and ownership that were recorded under the previous leader.</summary>
     public void ForgetLeader()
     {
         _touched.Take();

@@ -53,7 +53,7 @@ internal sealed class CommitDelivery(
             unfinished.Abandon();
     }
 
-    /// <summary>Tells consensus the ensemble identity and the digest of the tree.</summary>
+    /// <summary>Reports the ensemble identity and the digest of the tree to consensus.</summary>
     public void DescribeTree()
     {
         _ensemble?.Guard.See(EnsembleIdentity.Recall(applied.State, applied.LastProcessed));

@@ -5,7 +5,7 @@ using Coordination.Server.Sessions;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>Handles what learners send to the leader for their clients: writes, syncs and session validations.</summary>
+/// <summary>Handles the client requests that learners forward to the leader: writes, syncs and session validations.</summary>
 internal sealed class LearnerRequests(
     ReplicaContext context, AppliedState applied, ServingState serving, SessionTracker sessions, SessionOwners owners, Proposer proposer,
     SyncTracker syncs)
@@ -31,7 +31,7 @@ internal sealed class LearnerRequests(
             HoldBack(new HeldBack(learner, packet.Zxid, packet.Data.ToArray(), packet.AuthInfo.ToArray()), packet.Length);
     }
 
-    /// <summary>Handles a learner's question whether a reconnecting client may resume its session.</summary>
+    /// <summary>Handles a learner's query whether a reconnecting client may resume its session.</summary>
     public void Revalidate(PeerLink learner, RevalidateRequest request)
     {
         if (MayTakeNow)
@@ -40,7 +40,7 @@ internal sealed class LearnerRequests(
             return;
         }
 
-        // The session must not expire while the question waits.
+        // The session must not expire while the query waits.
         if (serving.IsLeading)
             sessions.TouchRemote(request.SessionId, request.TimeoutMilliseconds);
         HoldBack(new HeldBack(learner, default, [], [], request), RevalidateRequest.Size);
@@ -59,7 +59,7 @@ internal sealed class LearnerRequests(
         }
     }
 
-    /// <summary>Answers a question about an unknown session, now that a quorum has confirmed this leader.</summary>
+    /// <summary>Answers a query about an unknown session, now that a quorum has confirmed this leader.</summary>
     public void LeaderConfirmed(PeerLink learner, RevalidateRequest request)
     {
         if (!serving.IsLeading)

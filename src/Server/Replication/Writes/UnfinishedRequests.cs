@@ -37,7 +37,7 @@ internal sealed class UnfinishedRequests(
             (CommittedUpTo, _wasGraceful) = (lastCommitted, isGraceful);
     }
 
-    /// <summary>Forgets what the previous role had in flight, and disconnects the clients whose requests are not parked.</summary>
+    /// <summary>Drops the previous role's requests in flight, and disconnects the clients whose requests are not parked.</summary>
     public void Abandon()
     {
         RequestsInFlight abandoned = context.InFlight;

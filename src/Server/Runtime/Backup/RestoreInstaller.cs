@@ -23,7 +23,7 @@ internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, Storage
         RecoveredState state = RestoredState.Create(content.Tree, epoch, hold, wallMilliseconds);
 
         // If this server was once a member, it would refuse to start as one with epoch files that are older than its data. A standalone
-        // server does not need them, so they go first, and a crash cannot leave them behind.
+        // server does not need them, so they are deleted first, and a crash cannot leave them behind.
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.CurrentName));
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.AcceptedName));
         try

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Runtime.Backup;
 
-/// <summary>Tells the parts of the event loop that a restore is in progress. Only the loop uses it.</summary>
+/// <summary>The state of a restore, shared by the parts of the event loop. Not thread-safe.</summary>
 internal sealed class RestoreStatus
 {
     /// <summary>Whether a restore is replacing the data. All handshakes are then rejected.</summary>

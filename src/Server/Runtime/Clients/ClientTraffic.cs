@@ -7,7 +7,7 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Moves frames from client connections to the replica, and replies back. Each kind of limit is a class of its own, which decides; this
+/// Moves frames from client connections to the replica, and replies back. A separate class enforces each kind of limit; this
 /// class reads, sends and closes. Only the event loop calls it.
 /// </summary>
 internal sealed class ClientTraffic
@@ -446,7 +446,7 @@ internal sealed class ClientTraffic
         Remove(client);
     }
 
-    /// <summary>Tells the replica as soon as closing begins, because no later reply will be sent.</summary>
+    /// <summary>Notifies the replica as soon as closing begins, because no later reply will be sent.</summary>
     private void Detach(ConnectedClient client)
     {
         if (client.IsClosing)
