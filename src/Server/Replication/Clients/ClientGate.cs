@@ -124,7 +124,7 @@ internal sealed class ClientGate(
             Resume();
     }
 
-    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A member with a full disk holds no election.</summary>
+    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A full disk prevents elections.</summary>
     public void RescheduleReadOnly()
     {
         if (serving.IsReadOnly)

@@ -82,7 +82,9 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
             _stalled.Remove(client);
     }
 
-    /// <summary>Does the same for all stalled clients. It compacts the list in one pass, because removing each would take quadratic time.</summary>
+    /// <summary>
+    /// Resumes every stalled client that no limit blocks. One pass compacts the list, because removing each would take quadratic time.
+    /// </summary>
     public void ResumeAll()
     {
         int kept = 0;

@@ -66,7 +66,6 @@ internal sealed class ClientTraffic
             () => postBriefly(new LoopInput(LoopInputKind.StatisticsCollected, dependencies.Words.CollectStatistics()))));
     }
 
-    /// <summary>The open connections.</summary>
     public IReadOnlyCollection<ConnectedClient> Clients => _clients.Values;
 
     /// <inheritdoc cref="ConnectionDeadlines.SessionlessCount"/>

@@ -25,7 +25,7 @@ internal sealed class ConnectedClient
 
     public long AcceptedAt { get; }
 
-    /// <summary>Whether the replica knows the link. It never does for a connection that sent a four-letter command.</summary>
+    /// <summary>Whether the link was passed to the replica. Always false for a connection that sent a four-letter command.</summary>
     public bool IsAttached { get; set; }
 
     /// <summary>Whether the replica has received the handshake.</summary>

@@ -26,7 +26,7 @@ internal sealed class ReceiveBudget(long limit)
         return client.WantedBytes == 0;
     }
 
-    /// <summary>The request is complete, or the connection is gone.</summary>
+    /// <summary>Releases the reservation of a completed request or a closed connection.</summary>
     public void Release(ConnectedClient client)
     {
         _reserved -= client.ReservedBytes;

@@ -18,13 +18,11 @@ internal sealed class ConnectedPeer
         connection.Owner = this;
     }
 
-    /// <summary>The connection.</summary>
     public ClientConnection Connection { get; }
 
     /// <summary>The core's view of the connection.</summary>
     public PeerLink Link { get; }
 
-    /// <summary>When the connection was opened.</summary>
     public long ArrivedAt { get; }
 
     /// <summary>Whether a packet has arrived.</summary>
@@ -42,7 +40,6 @@ internal sealed class ConnectedPeer
     /// <summary>When the outgoing transfer or the incoming snapshot last made progress.</summary>
     public long ProgressAt { get; set; }
 
-    /// <summary>When the transfer started.</summary>
     public long TransferBegunAt { get; set; }
 
     /// <summary>The bytes of the transfer that were passed to the connection.</summary>

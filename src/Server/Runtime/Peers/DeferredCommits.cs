@@ -46,7 +46,6 @@ internal sealed class DeferredCommits
         Leader = leader?.Connection.TrySetLowWaterMark(QuorumPacket.MinimumSize + 1) == true ? leader : null;
     }
 
-    /// <summary>A connection has ended.</summary>
     public void Forget(ConnectedPeer peer)
     {
         if (ReferenceEquals(Leader, peer))

@@ -10,7 +10,6 @@ namespace Coordination.Server.Runtime.Peers;
 /// <summary>The additional dependencies of a <see cref="ReplicaLoop"/> that runs an ensemble member.</summary>
 internal sealed record MemberDependencies
 {
-    /// <summary>The member's transaction log.</summary>
     public required ILogStore Log { get; init; }
 
     /// <summary>The member's storage, apart from log appends.</summary>

@@ -12,10 +12,8 @@ internal delegate void NotificationSender(long sid, in ElectionNotification noti
 /// <summary>The dependencies of <see cref="PeerIO"/>.</summary>
 internal sealed record PeerIODependencies
 {
-    /// <summary>The consensus core.</summary>
     public required ZabPeer Peer { get; init; }
 
-    /// <summary>The replicated state.</summary>
     public required IMemberState State { get; init; }
 
     /// <summary>The member's storage, apart from log appends.</summary>
@@ -33,7 +31,6 @@ internal sealed record PeerIODependencies
     /// <summary>The simulated partitions.</summary>
     public LinkGate Gate { get; init; } = new();
 
-    /// <summary>The server log.</summary>
     public required ServerLog Log { get; init; }
 
     /// <summary>Posts an input to the event loop from any thread.</summary>

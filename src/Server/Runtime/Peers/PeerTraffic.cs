@@ -40,7 +40,6 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     private long _now;
     private bool _isStopping;
 
-    /// <summary>Open connections.</summary>
     public IReadOnlyList<ConnectedPeer> Peers => _peers;
 
     /// <summary>When a deferred commit must be read, in monotonic milliseconds.</summary>
@@ -90,7 +89,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         Read(peer);
     }
 
-    /// <summary>Bytes have arrived, or reading can resume.</summary>
+    /// <summary>Reads from a connection after bytes have arrived or a pause has ended.</summary>
     public void Readable(ClientConnection connection)
     {
         if (connection.Owner is not ConnectedPeer { IsGone: false } peer)
@@ -305,7 +304,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         ResumeReading();
     }
 
-    /// <summary>A pending send has made progress.</summary>
+    /// <summary>Continues after a pending send has made progress.</summary>
     public void Writable(ClientConnection connection)
     {
         connection.EndSend();
@@ -369,7 +368,9 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>The quorum may need this voter, so it takes precedence over a non-voter, which reconnects and starts again.</summary>
+    /// <summary>
+    /// The quorum may need this voter, so it takes precedence over a non-voter, which must reconnect and restart its transfer.
+    /// </summary>
     private void PreemptSnapshotFor(ConnectedPeer voter)
     {
         ConnectedPeer? other = _peers.Find(peer =>
@@ -414,7 +415,6 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>Aborts all connections.</summary>
     public void AbortAll()
     {
         _isStopping = true;

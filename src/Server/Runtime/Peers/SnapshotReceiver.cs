@@ -13,7 +13,7 @@ namespace Coordination.Server.Runtime.Peers;
 /// </summary>
 internal sealed class SnapshotReceiver : IDisposable
 {
-    /// <summary>Fewer bytes of entries are left to the installation, which does not run on the event loop.</summary>
+    /// <summary>Entries below this total size are left for the installation to apply, which does not run on the event loop.</summary>
     private const int AbsorbedFrom = 256 << 10;
 
     private readonly SnapshotStreamScanner _scanner;

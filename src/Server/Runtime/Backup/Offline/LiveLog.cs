@@ -44,7 +44,7 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
                     return;
             }
 
-            // A log that grows during the scan looks damaged, because valid records appear after what was its end.
+            // A log that grows during the scan looks damaged, because valid records appear after its previous end.
             if (LogTail.Judge(reader, status, last, maxEntryLength) is { Kind: LogTailKind.Damaged } verdict && !HasRecordAt(path, reader.Offset))
                 throw new CorruptLogException(path, verdict.Offset, verdict.Reason, $"The last readable transaction before it is {last}");
         }

@@ -11,7 +11,7 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
     /// <summary>Wraps a disk for a server's directories, or returns null if they show no owner other than root. Only Linux reports one.</summary>
     public static OwnedDisk? For(IDisk disk, StorageOptions storage)
     {
-        // Another user than root may run the server in a shared directory, so only the folder of the data files shows a mistake.
+        // A user other than root may run the server in a shared directory, so only the data folder's owner can reveal a mistake.
         List<string> paths = [storage.SnapshotFiles];
         if (Environment.IsPrivilegedProcess)
         {

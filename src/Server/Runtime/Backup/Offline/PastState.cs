@@ -25,7 +25,7 @@ internal readonly record struct RestorePoint(Zxid? Zxid = null, DateTimeOffset? 
 /// <param name="LongestTimeout">The longest timeout of any session that was seen, in milliseconds.</param>
 internal sealed record PastState(RecoveredState State, DateTimeOffset? Time, int LongestTimeout)
 {
-    /// <summary>What the operator should know about the choice of this state.</summary>
+    /// <summary>Notes for the operator on how this state was chosen.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>The zxid and the time.</summary>

@@ -8,8 +8,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// A locked data directory that receives a restored state. The state has the highest zxid there, so one rename makes it the one that a
-/// server starts with. After a crash at any moment, the directory has either its old data or the new.
+/// A locked data directory that receives a restored state. That state has the directory's highest zxid, so one rename activates it. After a
+/// crash at any moment, the directory has either its old data or the new.
 /// </summary>
 internal sealed class RestoreTarget : IDisposable
 {
@@ -27,11 +27,11 @@ internal sealed class RestoreTarget : IDisposable
     /// <summary>Whether a directory has any snapshot or log.</summary>
     public static bool HasData(IDisk disk, StorageOptions storage) => NamedZxids(disk, storage).Any();
 
-    /// <summary>Whether a directory has continued after a zxid. A standalone server does so without a new epoch.</summary>
+    /// <summary>Whether a directory has transactions after a zxid. A standalone server adds them without starting a new epoch.</summary>
     public static bool HasPassed(IDisk disk, StorageOptions storage, Zxid zxid) =>
         HighestEpoch(disk, storage) > zxid.Epoch || NamedZxids(disk, storage).Any(named => named > zxid);
 
-    /// <summary>The highest epoch that a directory shows to have been used.</summary>
+    /// <summary>The highest epoch that a directory's files record.</summary>
     public static int HighestEpoch(IDisk disk, StorageOptions storage)
     {
         string? text = SmallFile.TryRead(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.AcceptedName));

@@ -30,7 +30,7 @@ internal sealed class RetainedHistory
     {
         (_disk, _storage) = (disk, storage);
 
-        // In this order, the logs reach at least as far as the commit record and the snapshots.
+        // Reading in this order ensures that the logs reach at least as far as the commit record and the snapshots.
         Zxid recorded = ReadCommitted(disk, storage);
         _snapshots = new SnapshotStore(disk, storage.SnapshotFiles, storage.MaxEntryLength).Files();
         disk.Pin(_snapshots.Take(PinnedSnapshots).Select(static file => file.Path));
@@ -68,7 +68,7 @@ internal sealed class RetainedHistory
         }
     }
 
-    /// <summary>A standalone server commits whatever it logs, and Apache does not record what it has committed.</summary>
+    /// <summary>A standalone server commits every entry that it logs, and Apache does not record its commit point.</summary>
     private static Zxid ReadCommitted(IDisk disk, StorageOptions storage)
     {
         // A read that overlaps the server's write has a wrong checksum.
@@ -120,7 +120,7 @@ internal sealed class RetainedHistory
         if (before is not { } last || (after is null && last.Time < milliseconds))
             throw Outside(new RestorePoint(Time: time));
 
-        // A leader's snapshot can stand for transactions that were never in this member's log.
+        // A leader's snapshot can contain transactions that were never in this member's log.
         if (after is { Zxid: var next } && next != last.Zxid.Next
             && (next.Epoch == last.Zxid.Epoch || _snapshots.Exists(file => file.Last > last.Zxid && file.Last < next && file.Last.Counter > 0)))
         {
