@@ -9,12 +9,12 @@ namespace Coordination.Server.Replication;
 /// requests stay unread. If no leader is found in time, they are disconnected, or are served in read-only mode.
 /// </summary>
 /// <remarks>
-/// Read-only mode shows what the member knows to be committed, which right after a start is its whole log. It does not affect the
-/// election, and it ends with it.
+/// Read-only mode serves the transactions known to be committed, which after a start is the whole log. It does not affect the
+/// election, and ends when the election does.
 /// </remarks>
 internal sealed class ClientGate(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
-    HandshakeHandler handshakes, RequestDispatcher dispatcher, UnfinishedRequests unfinished, long holdMilliseconds)
+    HandshakeHandler handshakes, RequestDispatcher dispatcher, UnfinishedRequests unfinished)
 {
     /// <summary>
     /// How long a new connection waits for a leader, in milliseconds. That outlasts an ordinary election, and leaves the client most of
@@ -35,10 +35,23 @@ internal sealed class ClientGate(
 
     public long NextTickAt => serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom));
 
+    /// <summary>
+    /// How long clients stay connected without a leader, which is longer than a failover. The total must not exceed <c>syncLimit</c>
+    /// ticks, and a leader needs one tick to notice that it has lost its quorum.
+    /// </summary>
+    private long HoldMilliseconds
+    {
+        get
+        {
+            ZabOptions options = context.Ensemble.Options;
+            return Math.Max(options.Tick, options.SyncMilliseconds - options.Tick);
+        }
+    }
+
     /// <summary>Starts the timers of a member that has just started and has no leader yet.</summary>
     public void Start()
     {
-        _holdUntil = context.Now + holdMilliseconds;
+        _holdUntil = context.Now + HoldMilliseconds;
         RescheduleReadOnly();
     }
 
@@ -58,7 +71,7 @@ internal sealed class ClientGate(
         }
 
         link.KnowsReadOnly = request.ReadOnly is not null;
-        bool lacksQuorum = context.Ensemble is { LeadsWithoutQuorum: true };
+        bool lacksQuorum = context.Peer.LeadsWithoutQuorum;
         if (serving.IsReadOnly || (!_rejectsClients && serving.MayTakeWrites && !lacksQuorum))
         {
             handshakes.Connect(link, request);
@@ -69,8 +82,8 @@ internal sealed class ClientGate(
         }
         else
         {
-            AreClientsHeld = link.IsHeld = true;
-            link.HeldHandshake = request;
+            AreClientsHeld = true;
+            link.HoldHandshake(request);
             _holdHandshakesUntil = Math.Min(_holdHandshakesUntil, context.Now + HandshakeHold);
         }
     }
@@ -87,7 +100,7 @@ internal sealed class ClientGate(
     /// <summary>The member has lost its role.</summary>
     public void Pause(in PeerStatus status)
     {
-        _holdUntil = context.Now + holdMilliseconds;
+        _holdUntil = context.Now + HoldMilliseconds;
         Hold();
         if (status.IsResting)
             DisconnectAll("the disk is nearly full, and other members can serve them");
@@ -96,11 +109,11 @@ internal sealed class ClientGate(
     }
 
     /// <summary>
-    /// Holds clients during a leadership transfer, and resumes them if the transfer fails. Ends read-only mode once the member is kept out.
+    /// Holds clients during a leadership transfer, and resumes them if it fails. Ends read-only mode if the member's data is rejected.
     /// </summary>
     public void HoldOrResume()
     {
-        if (serving.IsReadOnly && context.Ensemble!.IsKeptOut)
+        if (serving.IsReadOnly && context.Ensemble.IsKeptOut)
             EndReadOnly("this member's data is not the ensemble's");
         if (!serving.IsServing || !serving.MayServe)
             return;
@@ -111,14 +124,14 @@ internal sealed class ClientGate(
             Resume();
     }
 
-    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A resting member holds no election.</summary>
+    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A full disk prevents elections.</summary>
     public void RescheduleReadOnly()
     {
         if (serving.IsReadOnly)
             EndReadOnly("the election has finished");
 
         _readOnlyFrom = serving.Status is { State: PeerState.Looking, IsResting: false } && context.Options.ReadOnlyMode
-            ? context.Now + Math.Max(MinReadOnlyWait, context.Ensemble!.Options.Tick)
+            ? context.Now + Math.Max(MinReadOnlyWait, context.Ensemble.Options.Tick)
             : long.MaxValue;
     }
 
@@ -139,8 +152,8 @@ internal sealed class ClientGate(
     private void Hold()
     {
         AreClientsHeld = true;
-        foreach (ClientLink link in connections.All)
-            link.IsHeld |= link.Stage == LinkStage.Serving;
+        foreach (ClientLink link in connections.All.Where(static link => link.Stage == LinkStage.Serving))
+            link.Hold();
     }
 
     private void Resume()
@@ -162,11 +175,9 @@ internal sealed class ClientGate(
 
     private void Release(ClientLink link)
     {
-        link.IsHeld = false;
         context.Outbox.MarkDirty(link);
-        if (link.HeldHandshake is { } handshake)
+        if (link.Release() is { } handshake)
         {
-            link.HeldHandshake = null;
             handshakes.Connect(link, handshake);
             return;
         }
@@ -200,8 +211,8 @@ internal sealed class ClientGate(
     {
         _readOnlyFrom = long.MaxValue;
 
-        // A member must not present an empty or foreign tree as the truth.
-        if (context.Ensemble!.IsKeptOut)
+        // A member must not serve reads from an empty tree or from another ensemble's.
+        if (context.Ensemble.IsKeptOut)
             return;
 
         serving.IsReadOnly = true;

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
@@ -32,6 +34,8 @@ internal sealed class RequestDispatcher(
             return;
         }
 
+        Debug.Assert(link.Stage == LinkStage.Serving, "Only an admitted connection sends requests.");
+
         // A closing session's requests are dropped. Its connection is closed when the close is committed.
         Session session = link.Session!;
         if (session.IsClosing)
@@ -63,7 +67,7 @@ internal sealed class RequestDispatcher(
             case WriteOperation { Standing: Standing.Served } write:
                 Write(link, header, write, ref reader, frame);
                 break;
-            case SyncOperation when context.Ensemble is not null:
+            case SyncOperation when !context.IsStandalone:
                 Sync(link, header, frame);
                 break;
             default:
@@ -79,7 +83,6 @@ internal sealed class RequestDispatcher(
             return;
 
         link.Queue.CompleteWrite();
-        AddOutstanding(link, -1);
         ErrorCode error = result.Error == ErrorCode.Ok || proposal.Refusal == ErrorCode.Ok ? result.Error : proposal.Refusal;
 
         // As in Apache, clients never see this error code.
@@ -92,7 +95,6 @@ internal sealed class RequestDispatcher(
     public void CompleteSync(ClientLink link, in PendingSync sync)
     {
         link.Queue.CompleteSync();
-        AddOutstanding(link, -1);
         replies.SendSync(link, sync);
         AnswerQueued(link);
     }
@@ -131,55 +133,41 @@ internal sealed class RequestDispatcher(
                 return;
             }
 
-            AddOutstanding(link, -1);
+            // The request leaves the queue first, because its response can close the connection and clear the queue.
+            byte[] buffer = link.Queue.RemoveWaiting();
             Answer(link, frame, receivedAt, refusal);
-            context.Statistics.WaitingBytes -= link.Queue.RemoveWaiting();
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 
-    /// <summary>A check outside a multi is left out, because it is rejected as unimplemented in every mode.</summary>
+    /// <summary>A check outside a multi is not listed, because it is rejected as unimplemented in every mode.</summary>
     private static bool NeedsLeader(OpCode type) => type is OpCode.Sync or OpCode.Create or OpCode.Create2 or OpCode.CreateTtl
         or OpCode.CreateContainer or OpCode.Delete or OpCode.DeleteContainer or OpCode.SetData or OpCode.Reconfig or OpCode.SetAcl
         or OpCode.Multi;
 
     private void Write(ClientLink link, RequestHeader header, WriteOperation write, ref JuteReader reader, ReadOnlySpan<byte> frame)
     {
-        if (serving.RefusesWrites && write is not CloseSessionOperation
-            && !(serving.HasRoomForSessions && QuorumProbe.TryAccept(link, write, reader, context.Now)))
-        {
+        if (serving.RefusesWrites && !TryAdmitDespiteFullDisk(link, write, reader))
             RejectWrite(link, header, frame);
-        }
-        else if (context.Ensemble is not null
-            && (!serving.MayTakeWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader)))
-        {
+        else if (!serving.MayTakeWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader))
             Enqueue(link, frame, isChange: true);
-        }
         else if (writes.TryStart(link, header, write, ref reader, frame))
-        {
-            AddOutstanding(link, 1);
             link.Queue.AddWrite(frame.Length);
-        }
         else
-        {
             AnswerInOrder(link, frame);
-        }
     }
+
+    private bool TryAdmitDespiteFullDisk(ClientLink link, WriteOperation write, JuteReader reader) =>
+        write is CloseSessionOperation || (serving.HasRoomForSessions && QuorumProbe.TryAccept(link, write, reader, context.Now));
 
     private void Sync(ClientLink link, RequestHeader header, ReadOnlySpan<byte> frame)
     {
         if (!serving.MayTakeWrites || link.Queue.HoldsSyncs)
-        {
             Enqueue(link, frame, isChange: true);
-        }
         else if (syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]))
-        {
-            AddOutstanding(link, 1);
             link.Queue.AddSync();
-        }
         else
-        {
             AnswerInOrder(link, frame);
-        }
     }
 
     /// <summary>Starts the write or sync at the head of the queue, if it can start now.</summary>
@@ -199,7 +187,7 @@ internal sealed class RequestDispatcher(
                 return true;
             case WriteOperation write when writes.TryStart(link, header, write, ref reader, frame):
             case SyncOperation when syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]):
-                context.Statistics.WaitingBytes -= link.Queue.BeginWaiting(isSync: header.Type == OpCode.Sync);
+                link.Queue.BeginWaiting(isSync: header.Type == OpCode.Sync);
                 return true;
             default:
                 return false;
@@ -226,8 +214,6 @@ internal sealed class RequestDispatcher(
 
     private void Enqueue(ClientLink link, ReadOnlySpan<byte> frame, bool isChange, ErrorCode refusal = ErrorCode.Ok)
     {
-        AddOutstanding(link, 1);
-        context.Statistics.WaitingBytes += frame.Length;
         long answer = isChange ? 0 : ReplySize.Estimate(link, context.ReaderOf(frame), applied.State, link.Queue.RequestBytes) ?? 0;
         link.Queue.AddWaiting(frame, context.Now, refusal, isChange, answer);
     }
@@ -263,11 +249,5 @@ internal sealed class RequestDispatcher(
                     link, CloseReason.UnknownOperation, TraceKind.ProtocolViolation, $"unknown operation code {(int)header.Type}");
                 break;
         }
-    }
-
-    private void AddOutstanding(ClientLink link, int count)
-    {
-        link.Outstanding += count;
-        context.Statistics.Outstanding += count;
     }
 }

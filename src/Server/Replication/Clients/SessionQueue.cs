@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Replication;
@@ -24,6 +25,9 @@ internal sealed class SessionQueue
         WaitingChange,
     }
 
+    /// <summary>The server's statistics. Only this class changes their counts of outstanding requests and waiting bytes.</summary>
+    public ReplicaStatistics? Totals { private get; set; }
+
     public bool IsEmpty => Count == 0;
 
     /// <summary>The number of requests, in flight or waiting.</summary>
@@ -35,7 +39,7 @@ internal sealed class SessionQueue
     /// <summary>The size of the waiting requests.</summary>
     public int WaitingBytes { get; private set; }
 
-    /// <summary>The estimated size of their responses.</summary>
+    /// <summary>The estimated size of the responses to the waiting requests.</summary>
     public long WaitingAnswers { get; private set; }
 
     /// <summary>The size of the writes in flight and of all waiting requests.</summary>
@@ -53,6 +57,7 @@ internal sealed class SessionQueue
     /// <summary>Adds a write of <paramref name="length"/> bytes that was proposed or forwarded.</summary>
     public void AddWrite(int length)
     {
+        Debug.Assert(!HoldsWrites, "A write never overtakes a sync or a queued write.");
         _pending++;
         _writeBytes += length;
         Add(new Entry(EntryKind.Write, null, length, 0, ErrorCode.Ok, 0));
@@ -61,14 +66,13 @@ internal sealed class SessionQueue
     /// <summary>Adds a sync that has started.</summary>
     public void AddSync()
     {
+        Debug.Assert(!HoldsSyncs, "A sync never overtakes a queued write.");
         _pending++;
         _pendingSyncs++;
         Add(new Entry(EntryKind.Sync, null, 0, 0, ErrorCode.Ok, 0));
     }
 
     /// <summary>Adds a copy of a request that has to wait.</summary>
-    /// <param name="frame">The request.</param>
-    /// <param name="receivedAt">When it arrived.</param>
     /// <param name="refusal">The error with which it will be rejected, or Ok.</param>
     /// <param name="isChange">Whether it is a write or a sync that cannot start yet.</param>
     /// <param name="answer">The estimated size of its response.</param>
@@ -78,6 +82,7 @@ internal sealed class SessionQueue
         frame.CopyTo(copy);
         Waiting++;
         WaitingBytes += frame.Length;
+        Totals!.WaitingBytes += frame.Length;
         WaitingAnswers += answer;
         if (isChange)
             _waitingChanges++;
@@ -112,20 +117,16 @@ internal sealed class SessionQueue
     public bool IsChangeNext => Count > 0 && _entries[_head].Kind == EntryKind.WaitingChange;
 
     /// <summary>Removes the request that <see cref="TryPeekWaiting"/> returned.</summary>
-    /// <returns>Its size; 0 if the queue was cleared in the meantime.</returns>
-    public int RemoveWaiting()
+    /// <returns>The request's buffer, which the caller returns to the shared pool after it has responded.</returns>
+    public byte[] RemoveWaiting()
     {
-        if (Count == 0 || _entries[_head].Frame is null)
-            return 0;
-
-        Entry entry = _entries[_head];
+        byte[] frame = EndWait(_entries[_head]);
         RemoveHead();
-        return Forget(entry);
+        return frame;
     }
 
     /// <summary>Marks the request that <see cref="TryPeekWaiting"/> returned as in flight.</summary>
-    /// <returns>Its size.</returns>
-    public int BeginWaiting(bool isSync)
+    public void BeginWaiting(bool isSync)
     {
         Entry entry = _entries[_head];
         int length = isSync ? 0 : entry.Length;
@@ -134,7 +135,7 @@ internal sealed class SessionQueue
         _pending++;
         if (isSync)
             _pendingSyncs++;
-        return Forget(entry);
+        ArrayPool<byte>.Shared.Return(EndWait(entry));
     }
 
     public void Clear()
@@ -142,7 +143,7 @@ internal sealed class SessionQueue
         for (; Count > 0; RemoveHead())
         {
             if (_entries[_head].Frame is not null)
-                Forget(_entries[_head]);
+                ArrayPool<byte>.Shared.Return(EndWait(_entries[_head]));
         }
 
         _pending = 0;
@@ -160,15 +161,15 @@ internal sealed class SessionQueue
         _pending--;
     }
 
-    private int Forget(in Entry entry)
+    private byte[] EndWait(in Entry entry)
     {
         Waiting--;
         WaitingBytes -= entry.Length;
+        Totals!.WaitingBytes -= entry.Length;
         WaitingAnswers -= entry.Answer;
         if (entry.Kind == EntryKind.WaitingChange)
             _waitingChanges--;
-        ArrayPool<byte>.Shared.Return(entry.Frame!);
-        return entry.Length;
+        return entry.Frame!;
     }
 
     private void Add(in Entry entry)
@@ -177,6 +178,8 @@ internal sealed class SessionQueue
             Grow();
         _entries[(_head + Count) & (_entries.Length - 1)] = entry;
         Count++;
+        Totals!.Outstanding++;
+        Debug.Assert(Count == _pending + Waiting, "Each request is either in flight or waiting.");
     }
 
     private void RemoveHead()
@@ -184,6 +187,7 @@ internal sealed class SessionQueue
         _entries[_head] = default;
         _head = (_head + 1) & (_entries.Length - 1);
         Count--;
+        Totals!.Outstanding--;
     }
 
     private void Grow()

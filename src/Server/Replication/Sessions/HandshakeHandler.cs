@@ -6,8 +6,7 @@ namespace Coordination.Server.Replication;
 /// <summary>Decides how a handshake is answered: with a new session, by resuming an existing one, or with a rejection.</summary>
 internal sealed class HandshakeHandler(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
-    SessionOwners owners, Proposer proposer, LearnerWritePath learnerWrites, WriteRouter writes, SyncTracker syncs,
-    PendingHandshakes pending)
+    SessionOwners owners, WriteRouter writes, PendingHandshakes pending)
 {
     public void Connect(ClientLink link, in ConnectRequest request)
     {
@@ -50,7 +49,7 @@ internal sealed class HandshakeHandler(
         }
         else
         {
-            link.Stage = LinkStage.AwaitingSession;
+            link.AwaitSession();
             writes.OpenSession(link, sessions.NextId(), timeout);
         }
     }
@@ -58,6 +57,7 @@ internal sealed class HandshakeHandler(
     /// <summary>Completes the handshake whose createSession transaction has been applied. It counts as a request.</summary>
     public void SessionOpened(in Proposal proposal)
     {
+        owners.OpeningApplied(proposal.Transaction.Header.SessionId);
         if (applied.State.Sessions.TryGet(proposal.Transaction.Header.SessionId, out Session? session))
         {
             sessions.Opened(session);
@@ -96,7 +96,7 @@ internal sealed class HandshakeHandler(
         else if (applied.TryGetLiveSession(id, out Session? session))
             Resume(link, session, timeout);
         else
-            ConfirmBeforeRejecting(link, id, context.Options.Passwords.For(id), timeout);
+            pending.ConfirmBeforeRejecting(link, id, context.Options.Passwords.For(id), timeout);
     }
 
     private void Reattach(ClientLink link, long id, byte[]? password, int timeout)
@@ -120,9 +120,9 @@ internal sealed class HandshakeHandler(
             context.Trace(TraceKind.SessionReattached, id, $"timeout {timeout} ms");
             Resume(link, session, timeout);
         }
-        else if (context.Ensemble is not null && !link.AwaitsSession)
+        else if (!context.IsStandalone && !link.AwaitsSession)
         {
-            ConfirmBeforeRejecting(link, id, password, timeout);
+            pending.ConfirmBeforeRejecting(link, id, password, timeout);
         }
         else
         {
@@ -143,12 +143,12 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// A member that is newer than the secret cannot tell which sessions are older, but another member may accept Apache's password. While
+    /// A member added after the secret cannot tell which sessions predate it, but another member may accept Apache's password. While
     /// the session is live, the connection is closed without a reply, so that the client tries that member instead of giving up.
     /// </summary>
     private void RejectPassword(ClientLink link, long id, byte[]? password)
     {
-        if (context.Ensemble is not null && SessionPassword.Matches(id, password) && applied.TryGetLiveSession(id, out _))
+        if (!context.IsStandalone && SessionPassword.Matches(id, password) && applied.TryGetLiveSession(id, out _))
         {
             connections.Close(link, CloseReason.HandshakeRefused, TraceKind.SessionRefused,
                 $"this member does not accept a password without the secret for session 0x{id:x}");
@@ -165,19 +165,13 @@ internal sealed class HandshakeHandler(
         session.NegotiatedMilliseconds = timeout;
         session.IsTimed = true;
         sessions.Touch(session);
-        Zxid until = context.Ensemble is null ? context.Peer.LastProposed : owners.Move(session.Id, context.OwnSid);
+        Zxid until = context.IsStandalone ? context.Peer.LastProposed : owners.Move(session.Id, context.OwnSid);
 
         // Writes from the previous connection may be in flight. A client admitted before them could miss their effect and repeat them.
-        if (proposer.Count == 0)
+        if (context.InFlight.Proposals.Count == 0)
             pending.Admit(link, session);
         else
             pending.AdmitAfter(link, session, until);
-    }
-
-    private void ConfirmBeforeRejecting(ClientLink link, long id, byte[]? password, int timeout)
-    {
-        link.Stage = LinkStage.AwaitingSession;
-        syncs.ConfirmLeader(new SessionQuery(new RevalidateRequest(id, timeout), link, password, Learner: null));
     }
 
     /// <returns>False if the session is not local to this member, or if only the leader knows how its upgrade ended.</returns>
@@ -197,7 +191,7 @@ internal sealed class HandshakeHandler(
         session.NegotiatedMilliseconds = timeout;
         sessions.Touch(session);
         context.Trace(TraceKind.SessionReattached, id, $"local, timeout {timeout} ms");
-        if (serving.IsReadOnly || (proposer.Count == 0 && learnerWrites.Forwarded.Count == 0))
+        if (serving.IsReadOnly || !context.InFlight.HasWrites)
             pending.Admit(link, session);
         else if (serving.IsLeading)
             pending.AdmitAfter(link, session, context.Peer.LastProposed);

@@ -5,13 +5,11 @@ using Coordination.Server.Sessions;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>Handles what learners send to the leader for their clients: writes, syncs and session validations.</summary>
+/// <summary>Handles the client requests that learners forward to the leader: writes, syncs and session validations.</summary>
 internal sealed class LearnerRequests(
     ReplicaContext context, AppliedState applied, ServingState serving, SessionTracker sessions, SessionOwners owners, Proposer proposer,
     SyncTracker syncs)
 {
-    private readonly List<LearnerRelay> _relays = [];
-
     /// <summary>Validations, ordered by the transaction that must be applied before each is answered.</summary>
     private readonly PriorityQueue<(PeerLink Learner, RevalidateRequest Request), Zxid> _revalidations = new();
 
@@ -21,7 +19,7 @@ internal sealed class LearnerRequests(
     private long _heldBackBytes;
 
     /// <summary>The number of learners' clients whose identities are cached.</summary>
-    public int KnownCallers => _relays.Sum(static relay => relay.Count);
+    public int KnownCallers => context.InFlight.Relays.Sum(static relay => relay.Count);
 
     private bool MayTakeNow => serving.MayPropose && _heldBack.Count == 0;
 
@@ -33,7 +31,7 @@ internal sealed class LearnerRequests(
             HoldBack(new HeldBack(learner, packet.Zxid, packet.Data.ToArray(), packet.AuthInfo.ToArray()), packet.Length);
     }
 
-    /// <summary>Handles a learner's question whether a reconnecting client may resume its session.</summary>
+    /// <summary>Handles a learner's query whether a reconnecting client may resume its session.</summary>
     public void Revalidate(PeerLink learner, RevalidateRequest request)
     {
         if (MayTakeNow)
@@ -42,7 +40,7 @@ internal sealed class LearnerRequests(
             return;
         }
 
-        // The session must not expire while the question waits.
+        // The session must not expire while the query waits.
         if (serving.IsLeading)
             sessions.TouchRemote(request.SessionId, request.TimeoutMilliseconds);
         HoldBack(new HeldBack(learner, default, [], [], request), RevalidateRequest.Size);
@@ -51,17 +49,17 @@ internal sealed class LearnerRequests(
     public void AnswerRevalidations()
     {
         while (serving.IsLeading && _revalidations.TryPeek(out (PeerLink Learner, RevalidateRequest Request) next, out Zxid until)
-            && (until <= applied.LastProcessed || proposer.Count == 0))
+            && (until <= applied.LastProcessed || context.InFlight.Proposals.Count == 0))
         {
             _revalidations.Dequeue();
             if (applied.TryGetLiveSession(next.Request.SessionId, out _))
-                context.Ensemble!.Outbox.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
+                context.Ensemble.Outbox.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
             else
                 syncs.ConfirmLeader(new SessionQuery(next.Request, Link: null, Password: null, next.Learner));
         }
     }
 
-    /// <summary>Answers a question about an unknown session, now that a quorum has confirmed this leader.</summary>
+    /// <summary>Answers a query about an unknown session, now that a quorum has confirmed this leader.</summary>
     public void LeaderConfirmed(PeerLink learner, RevalidateRequest request)
     {
         if (!serving.IsLeading)
@@ -70,7 +68,7 @@ internal sealed class LearnerRequests(
         if (applied.TryGetLiveSession(request.SessionId, out _))
             Revalidate(learner, request);
         else
-            context.Ensemble!.Outbox.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
+            context.Ensemble.Outbox.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
     }
 
     public void TakeHeldBack()
@@ -111,21 +109,13 @@ internal sealed class LearnerRequests(
     public void LearnerLost(PeerLink learner)
     {
         if (learner.Relay is LearnerRelay relay)
-            _relays.Remove(relay);
+            context.InFlight.Relays.Remove(relay);
     }
-
-    public void SessionEnded(long session)
-    {
-        foreach (LearnerRelay relay in _relays)
-            relay.Forget(session);
-    }
-
-    public void ForgetCallers() => _relays.Clear();
 
     private void HoldBack(in HeldBack request, int length)
     {
         _heldBackBytes += length;
-        if (_heldBackBytes <= context.Ensemble!.Options.MaxHeldBytes)
+        if (_heldBackBytes <= context.Ensemble.Options.MaxHeldBytes)
         {
             _heldBack.Enqueue(request);
             return;
@@ -202,7 +192,7 @@ internal sealed class LearnerRequests(
         if (learner.Relay is not LearnerRelay relay)
         {
             learner.Relay = relay = new LearnerRelay();
-            _relays.Add(relay);
+            context.InFlight.Relays.Add(relay);
         }
 
         bool isGlobal = owners.IsGlobal(session);

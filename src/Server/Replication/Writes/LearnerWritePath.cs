@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
@@ -15,13 +16,11 @@ namespace Coordination.Server.Replication;
 /// </remarks>
 internal sealed class LearnerWritePath(ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections)
 {
-    /// <summary>The server of each session that has reconnected to this member or one of its observers under the current leader.</summary>
-    private readonly Dictionary<long, long> _movedWithin = [];
-
-    public ForwardedRequests Forwarded { get; } = new();
+    private ForwardedRequests Forwarded => context.InFlight.Forwarded;
 
     public void Forward(in ClientWrite write, ReadOnlySpan<byte> record)
     {
+        Debug.Assert(context.InFlight.Proposals.Count == 0, "A role either proposes or forwards.");
         if (write.Operation is CloseSessionOperation)
             write.Link!.Session!.IsClosing = true;
         Forwarded.Add(write, record);
@@ -32,7 +31,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     /// <summary>Sends a request with the identities of its caller, which is null for the server's own requests.</summary>
     public void Send(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, ClientLink? caller)
     {
-        bool isSent = context.Ensemble!.TryForward(
+        bool isSent = context.Ensemble.TryForward(
             header, record, caller?.AuthIds, caller is null ? null : SessionOwners.AsOf(caller, applied));
         InvariantException.Require(isSent, "Clients are being served, but there is no leader to forward requests to.");
     }
@@ -49,13 +48,13 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         ForwardedRequestHeader header = ForwardedRequestHeader.Read(ref reader);
         bool isLate = packet.Zxid == QuorumPacketWriter.NoZxid
             && header.Type is not (OpCode.Sync or OpCode.CreateSession or OpCode.CloseSession)
-            && _movedWithin.TryGetValue(header.SessionId, out long sid) && sid != observer.Sid;
+            && context.InFlight.MovedWithin.TryGetValue(header.SessionId, out long sid) && sid != observer.Sid;
 
         // Type Auth marks a request whose identities were too large to forward. An Apache leader would never answer it.
         if (!serving.Status.LeaderIsOwn && (isLate || header.Type == OpCode.Auth))
             RelayAsFailure(observer, header);
         else
-            context.Ensemble!.RequireMaster().PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);
+            context.Ensemble.RequireMaster().PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);
     }
 
     public void Relay(PeerLink observer, RevalidateRequest request)
@@ -63,21 +62,13 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         if (connections.TryGet(request.SessionId, out ClientLink? link))
             connections.CloseMoved(link, $"observer {observer.Sid}");
         NoteMove(request.SessionId, observer.Sid);
-        context.Ensemble!.RequireMaster().PassOn(observer, request);
+        context.Ensemble.RequireMaster().PassOn(observer, request);
     }
 
     public void NoteMove(long session, long sid)
     {
-        if (context.Ensemble!.ObserverMaster is not null)
-            _movedWithin[session] = sid;
-    }
-
-    public void SessionEnded(long session) => _movedWithin.Remove(session);
-
-    public void Clear()
-    {
-        Forwarded.Clear(context.Outbox);
-        _movedWithin.Clear();
+        if (context.Ensemble.ObserverMaster is not null)
+            context.InFlight.MovedWithin[session] = sid;
     }
 
     /// <summary>
@@ -115,6 +106,6 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         BinaryPrimitives.WriteInt32BigEndian(request[12..], (int)OpCode.Delete);
         BinaryPrimitives.WriteInt32BigEndian(request[16..], 0);
         BinaryPrimitives.WriteInt32BigEndian(request[20..], -1);
-        context.Ensemble!.RequireMaster().PassOn(observer, QuorumPacketWriter.NoZxid, request, [0xFF, 0xFF, 0xFF, 0xFF]);
+        context.Ensemble.RequireMaster().PassOn(observer, QuorumPacketWriter.NoZxid, request, [0xFF, 0xFF, 0xFF, 0xFF]);
     }
 }

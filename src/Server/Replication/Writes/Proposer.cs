@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
@@ -23,18 +24,8 @@ internal readonly record struct Proposal(
 /// <summary>Gives a validated change its zxid, appends it to the log, and remembers it until it is applied.</summary>
 internal sealed class Proposer(ReplicaContext context, AppliedState applied)
 {
-    private readonly Queue<Proposal> _window = new();
-    private readonly HandoverDetector _handovers = new();
+    private readonly HandoverDetector? _handovers = context.IsStandalone ? new() : null;
     private PendingChanges _pending = NewPendingChanges(context, applied.State);
-
-    /// <summary>The number of proposals that are not applied yet.</summary>
-    public int Count => _window.Count;
-
-    /// <summary>The sum of their <see cref="Proposal.ClientBytes"/>.</summary>
-    public long ClientBytes { get; private set; }
-
-    /// <summary>Whether the oldest proposal must wait, because its connection has unanswered reads before it.</summary>
-    public bool IsHeldUp => _window.TryPeek(out Proposal proposal) && proposal.Link is { IsBehind: true, Stage: LinkStage.Serving };
 
     /// <summary>Begins the next transaction.</summary>
     /// <returns>The tree plus all proposed changes, to validate against.</returns>
@@ -54,6 +45,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         if (_pending.Notices.Count > 0)
             TraceNotices();
         Zxid zxid = context.Peer.LastProposed.Next;
+        Debug.Assert(_pending.Zxid == zxid, "A record is prepared for the zxid with which it is proposed.");
         var header = new TransactionHeader(write.Session, write.Xid, zxid, _pending.Time);
 
         // Apache records no digest with a failed request.
@@ -67,10 +59,10 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         writer.Flush();
         log.Entries.Add(new LogEntrySpan(zxid, offset, log.Bytes.Length - offset));
         context.Peer.Propose(zxid, log.Bytes.WrittenSpan[offset..]);
-        context.Outbox.JoinsQueue = _handovers.JoinsQueue(record, applied.State.Tree, context.Now);
+        context.Outbox.JoinsQueue = _handovers?.JoinsQueue(record, applied.State.Tree, context.Now) == true;
         int clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset;
-        ClientBytes += clientBytes;
-        _window.Enqueue(
+        context.InFlight.ProposedBytes += clientBytes;
+        context.InFlight.Proposals.Enqueue(
             new Proposal(transaction, write.Operation, write.Link, write.Xid, write.ReceivedAt)
             {
                 ClientBytes = clientBytes,
@@ -80,35 +72,26 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     }
 
     /// <summary>Takes the oldest proposal if it has this zxid. A member's history also contains entries of other leaders.</summary>
-    public bool TryTake(Zxid zxid, out Proposal proposal) =>
-        _window.TryPeek(out proposal) && proposal.Transaction.Header.Zxid == zxid && RemoveOldest(proposal);
-
-    /// <summary>On a standalone server, takes the oldest proposal if it is committed and not held up.</summary>
-    public bool TryTakeCommitted(out Proposal proposal)
+    public bool TryTake(Zxid zxid, out Proposal proposal)
     {
-        if (!_window.TryPeek(out proposal) || proposal.Transaction.Header.Zxid > context.Peer.LastCommitted || IsHeldUp)
+        RequestsInFlight inFlight = context.InFlight;
+        if (!inFlight.Proposals.TryPeek(out proposal) || proposal.Transaction.Header.Zxid != zxid)
             return false;
 
-        _handovers.Committed(proposal.Transaction.Record, context.Now);
-        return RemoveOldest(proposal);
+        inFlight.Proposals.Dequeue();
+        inFlight.ProposedBytes -= proposal.ClientBytes;
+        Debug.Assert(inFlight.Proposals.Count > 0 || inFlight.ProposedBytes == 0, "Only proposals count as proposed bytes.");
+        _handovers?.Committed(proposal.Transaction.Record, context.Now);
+        return true;
     }
 
     /// <summary>Drops the pending changes that the tree now contains.</summary>
     public void Settle() => _pending.Settle(applied.LastProcessed);
 
-    /// <summary>Forgets all proposals. Those that are committed later are applied from the history, without a response.</summary>
-    public void Clear()
-    {
-        foreach (Proposal proposal in _window)
-            proposal.Audit?.Report(AuditResult.Invoked, context.Outbox);
-        _window.Clear();
-        ClientBytes = 0;
-    }
-
-    /// <summary>Forgets all proposals and validates against the current tree alone.</summary>
+    /// <summary>Drops all pending changes, so that writes are validated against the current tree alone.</summary>
     public void Restart()
     {
-        Clear();
+        Debug.Assert(!context.InFlight.HasWrites, "The previous role's writes are abandoned first.");
         _pending = NewPendingChanges(context, applied.State);
     }
 
@@ -116,20 +99,14 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         new(state.Tree, state.Quotas, context.Options.Rules)
         {
             MaxEphemeralBytes = context.Options.MaxEphemeralBytes,
-            Room = new EntryRoom(context.Options.MaxBufferBytes, context.Ensemble?.SizeLimit),
+            Room = new EntryRoom(context.Options.MaxBufferBytes, (context.Peer as ZabPeer)?.SizeLimit),
             Growth = new GrowthGuard(state.Tree, context.Options.MaxTreeBytes)
             {
                 Reserve = new GrowthReserve(context.Options.TreeReserveBytes),
                 Rejected = () => context.Statistics.GrowthRejected++,
             },
-            Ensemble = context.Ensemble is null ? null : new LedEnsemble(context.Ensemble),
+            Ensemble = context.Peer is ZabPeer ensemble ? new LedEnsemble(ensemble) : null,
         };
-
-    private bool RemoveOldest(in Proposal proposal)
-    {
-        ClientBytes -= proposal.ClientBytes;
-        return _window.TryDequeue(out _);
-    }
 
     private void TraceNotices()
     {

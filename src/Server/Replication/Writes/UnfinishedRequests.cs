@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
@@ -13,9 +14,8 @@ namespace Coordination.Server.Replication;
 /// The remaining requests were never proposed, so they are parked and sent to the next leader, and their clients notice only a pause.
 /// </remarks>
 internal sealed class UnfinishedRequests(
-    ServingState serving, ConnectionTable connections, SessionTracker sessions, SessionOwners owners, Proposer proposer,
-    LearnerWritePath learnerWrites, WriteRouter writes, SyncTracker syncs, LearnerRequests learnerRequests,
-    PendingHandshakes pendingHandshakes, HandshakeHandler handshakes)
+    ReplicaContext context, ServingState serving, ConnectionTable connections, SessionTracker sessions, WriteRouter writes,
+    SyncTracker syncs, HandshakeHandler handshakes)
 {
     private static readonly Zxid None = new(long.MaxValue);
 
@@ -37,30 +37,24 @@ internal sealed class UnfinishedRequests(
             (CommittedUpTo, _wasGraceful) = (lastCommitted, isGraceful);
     }
 
-    /// <summary>Forgets what the previous role had in flight, and disconnects the clients whose requests are not parked.</summary>
+    /// <summary>Drops the previous role's requests in flight, and disconnects the clients whose requests are not parked.</summary>
     public void Abandon()
     {
+        RequestsInFlight abandoned = context.InFlight;
+        context.InFlight = new RequestsInFlight();
         CommittedUpTo = None;
         if (_wasGraceful)
         {
             _wasGraceful = false;
-            _parked ??= new ParkedRequests();
-            learnerWrites.Forwarded.MoveTo(_parked);
-            syncs.Park(_parked);
-            pendingHandshakes.Park(_parked);
+            abandoned.Park(_parked ??= new ParkedRequests());
         }
         else if (_parked is { IsRemainder: true })
         {
             _parked = null;
         }
 
-        sessions.Local.WritesAbandoned(learnerWrites.Forwarded.Sessions);
-        proposer.Clear();
-        learnerWrites.Clear();
-        syncs.Clear();
-        pendingHandshakes.Clear();
-        learnerRequests.ForgetCallers();
-        owners.Clear();
+        sessions.Local.WritesAbandoned(abandoned.Forwarded.Sessions);
+        abandoned.AuditAbandoned(context.Outbox);
         sessions.ForgetLeader();
         connections.CloseAll(
             link => (link.AwaitsSession || (link.Stage == LinkStage.Serving && link.Queue.HasPending)) && _parked?.Holds(link) != true,
@@ -80,6 +74,7 @@ internal sealed class UnfinishedRequests(
         if (_parked is not { } parked)
             return;
 
+        Debug.Assert(serving.IsServing && !Exist, "Parked requests are sent only after the previous role is settled.");
         _parked = null;
         foreach ((ClientWrite write, byte[] record) in parked.Writes)
         {

@@ -7,7 +7,7 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Moves frames from client connections to the replica, and replies back. Each kind of limit is a class of its own, which decides; this
+/// Moves frames from client connections to the replica, and replies back. A separate class enforces each kind of limit; this
 /// class reads, sends and closes. Only the event loop calls it.
 /// </summary>
 internal sealed class ClientTraffic
@@ -66,7 +66,6 @@ internal sealed class ClientTraffic
             () => postBriefly(new LoopInput(LoopInputKind.StatisticsCollected, dependencies.Words.CollectStatistics()))));
     }
 
-    /// <summary>The open connections.</summary>
     public IReadOnlyCollection<ConnectedClient> Clients => _clients.Values;
 
     /// <inheritdoc cref="ConnectionDeadlines.SessionlessCount"/>
@@ -258,7 +257,9 @@ internal sealed class ClientTraffic
 
             client.SentHandshake = true;
             budget.Take(frame.Length);
-            _largeReads.Receive(client, frame);
+            long workBefore = _largeReads.WorkFor(client.Link);
+            _replica.Receive(client.Link, frame);
+            _largeReads.Charge(client, workBefore);
             _admission.Track(client, frame.Length);
             if (client.Link.Close != CloseReason.None)
                 return false;
@@ -444,7 +445,7 @@ internal sealed class ClientTraffic
         Remove(client);
     }
 
-    /// <summary>Tells the replica as soon as closing begins, because no later reply will be sent.</summary>
+    /// <summary>Notifies the replica as soon as closing begins, because no later reply will be sent.</summary>
     private void Detach(ConnectedClient client)
     {
         if (client.IsClosing)
