@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Coordination.Protocol;
 using Coordination.Server.Consensus.Integrity;
 
@@ -50,7 +51,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         byte[] bytes = new byte[Size];
         var reader = new JuteReader(bytes);
         if (file.Read(bytes, 0) != Size || reader.ReadInt32() != Magic
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(ChecksumAt)) != Adler32.Compute(bytes.AsSpan(0, ChecksumAt)))
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(ChecksumAt)) != Adler32.HashToUInt32(bytes.AsSpan(0, ChecksumAt)))
         {
             return null;
         }
@@ -116,7 +117,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         Span<byte> sector = stackalloc byte[Size];
         sector.Clear();
         body.WrittenSpan.CopyTo(sector);
-        BinaryPrimitives.WriteUInt32BigEndian(sector[ChecksumAt..], Adler32.Compute(sector[..ChecksumAt]));
+        BinaryPrimitives.WriteUInt32BigEndian(sector[ChecksumAt..], Adler32.HashToUInt32(sector[..ChecksumAt]));
         using IDiskFile file = disk.Open(_path, mode);
         file.Write(sector, 0);
         if (sync)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using System.Text;
 
@@ -53,14 +54,18 @@ internal static class TreeDigest
         {
             Span<byte> fields = stackalloc byte[StatSize];
             WriteStat(fields, stat);
-            return Crc32.Append(Crc32.Append(Crc32.Append(0, path), data), fields);
+            Crc32 crc = new();
+            crc.Append(path);
+            crc.Append(data);
+            crc.Append(fields);
+            return crc.GetCurrentHashAsUInt32();
         }
 
         Span<byte> all = stackalloc byte[ShortZnode];
         path.CopyTo(all);
         data.CopyTo(all[path.Length..]);
         WriteStat(all[size..], stat);
-        return Crc32.Append(0, all[..(size + StatSize)]);
+        return Crc32.HashToUInt32(all[..(size + StatSize)]);
     }
 
     private static void WriteStat(Span<byte> fields, in PersistedStat stat)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Text;
 using Coordination.Server.Storage;
 
@@ -27,6 +28,6 @@ internal static class SealedSnapshot
     public static void Reseal(byte[] snapshot)
     {
         foreach (int offset in (int[])[snapshot.Length - TrailerLength, snapshot.Length - SnapshotFileReader.SealLength])
-            BinaryPrimitives.WriteInt64BigEndian(snapshot.AsSpan(offset), Adler32.Compute(snapshot.AsSpan(0, offset)));
+            BinaryPrimitives.WriteInt64BigEndian(snapshot.AsSpan(offset), Adler32.HashToUInt32(snapshot.AsSpan(0, offset)));
     }
 }

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.IO.Hashing;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
 
@@ -9,8 +10,8 @@ public sealed class StorageUnitTests
     [Fact]
     public void Adler32_matches_RFC_1950()
     {
-        Assert.Equal(1u, Adler32.Compute([]));
-        Assert.Equal(0x11E60398u, Adler32.Compute("Wikipedia"u8));
+        Assert.Equal(1u, Adler32.HashToUInt32([]));
+        Assert.Equal(0x11E60398u, Adler32.HashToUInt32("Wikipedia"u8));
         Random random = new(5);
         foreach (int length in (int[])[1, 15, 16, 17, 5551, 5552, 5553, 100_003])
         {
@@ -20,8 +21,8 @@ public sealed class StorageUnitTests
             Adler32 pieces = new();
             for (int from = 0; from < length; from += 777)
                 pieces.Append(bytes.AsSpan(from, Math.Min(777, length - from)));
-            Assert.Equal(Naive(bytes), Adler32.Compute(bytes));
-            Assert.Equal(Naive(bytes), pieces.Value);
+            Assert.Equal(Naive(bytes), Adler32.HashToUInt32(bytes));
+            Assert.Equal(Naive(bytes), pieces.GetCurrentHashAsUInt32());
         }
     }
 

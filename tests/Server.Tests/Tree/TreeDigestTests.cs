@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Tree;
@@ -6,37 +7,6 @@ namespace Coordination.Server.Tests.Tree;
 
 public sealed class TreeDigestTests
 {
-    [Theory]
-    [InlineData("", 0u)]
-    [InlineData("a", 0xE8B7BE43u)]
-    [InlineData("123456789", 0xCBF43926u)]
-    [InlineData("The quick brown fox jumps over the lazy dog", 0x414FA339u)]
-    public void Crc32_matches_zlib(string text, uint expected) =>
-        Assert.Equal(expected, Crc32.Append(0, Encoding.ASCII.GetBytes(text)));
-
-    [Fact]
-    public void Crc32_can_be_continued_at_any_offset()
-    {
-        byte[] bytes = Encoding.ASCII.GetBytes("The quick brown fox jumps over the lazy dog");
-        for (int cut = 0; cut <= bytes.Length; cut++)
-            Assert.Equal(0x414FA339u, Crc32.Append(Crc32.Append(0, bytes.AsSpan(0, cut)), bytes.AsSpan(cut)));
-    }
-
-    [Fact]
-    public void Hardware_and_table_based_Crc32_agree()
-    {
-        var bytes = new byte[2000];
-        new Random(7).NextBytes(bytes);
-        for (int length = 0; length <= bytes.Length; length += length < 300 ? 1 : 37)
-        {
-            for (int start = 0; start <= Math.Min(3, bytes.Length - length); start++)
-            {
-                ReadOnlySpan<byte> part = bytes.AsSpan(start, length);
-                Assert.Equal(~Crc32.AppendByTables(~0x12345678u, part), Crc32.Append(0x12345678u, part));
-            }
-        }
-    }
-
     [Theory]
     [InlineData(1, 0)]
     [InlineData(20, 100)]
@@ -64,7 +34,7 @@ public sealed class TreeDigestTests
         byte[] fields = Convert.FromHexString(
             "0000000000000001000000000000000200000000000000030000000000000004000000000000000500000006000000070000000800000000" +
             "00000009");
-        uint expected = ~Crc32.AppendByTables(~0u, [.. path, .. data, .. fields]);
+        uint expected = Crc32.HashToUInt32([.. path, .. data, .. fields]);
         Assert.Equal(expected, TreeDigest.OfZnode(path, data, stat));
     }
 

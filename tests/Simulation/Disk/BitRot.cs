@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Coordination.Server.Storage;
 using Coordination.Simulation.Ensemble;
 
@@ -38,7 +39,7 @@ internal static class BitRot
         byte[] content = server.Disk.Get(path);
         Span<byte> record = content.AsSpan(FileHeader.Length);
         BinaryPrimitives.WriteInt64BigEndian(
-            record, Adler32.Compute(record.Slice(LogRecord.PrefixLength, LogRecord.ReadPrefix(record).Length)));
+            record, Adler32.HashToUInt32(record.Slice(LogRecord.PrefixLength, LogRecord.ReadPrefix(record).Length)));
         server.Disk.Put(path, content);
     }
 

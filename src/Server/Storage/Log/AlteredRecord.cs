@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Numerics;
 
 namespace Coordination.Server.Storage;
@@ -41,7 +42,7 @@ internal static class AlteredRecord
         if (ReadEntry(file, start, length) is not { } entry)
             return false;
 
-        uint found = Adler32.Compute(entry);
+        uint found = Adler32.HashToUInt32(entry);
         return HasOtherChecksum(file, start, checksum ^ found) || IsOneByteOf(file, start, entry, (uint)checksum, found);
     }
 

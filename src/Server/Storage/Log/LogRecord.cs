@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
@@ -35,13 +36,13 @@ internal static class LogRecord
         (BinaryPrimitives.ReadInt64BigEndian(prefix), BinaryPrimitives.ReadInt32BigEndian(prefix[8..]));
 
     /// <summary>Whether an entry matches its checksum.</summary>
-    public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.Compute(entry);
+    public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.HashToUInt32(entry);
 
     /// <summary>Writes a complete record.</summary>
     /// <returns>The length of the record.</returns>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> entry)
     {
-        BinaryPrimitives.WriteInt64BigEndian(destination, Adler32.Compute(entry));
+        BinaryPrimitives.WriteInt64BigEndian(destination, Adler32.HashToUInt32(entry));
         BinaryPrimitives.WriteInt32BigEndian(destination[8..], entry.Length);
         entry.CopyTo(destination[PrefixLength..]);
         destination[PrefixLength + entry.Length] = EndMarker;

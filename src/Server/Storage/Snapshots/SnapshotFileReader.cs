@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
+using System.IO.Hashing;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Tree;
@@ -38,7 +39,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     private int _hashed;
     private int _end;
     private long _before;
-    private Adler32 _adler = new();
+    private readonly Adler32 _adler = new();
 
     /// <summary>Opens the file and reads its header.</summary>
     /// <exception cref="CorruptSnapshotException">The file does not begin with a snapshot header.</exception>
@@ -158,7 +159,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     private void CheckSeal()
     {
         Hash();
-        long expected = _adler.Value;
+        long expected = _adler.GetCurrentHashAsUInt32();
         long offset = Offset;
         long found = ReadInt64();
         if (found != expected)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
@@ -22,7 +23,7 @@ internal sealed class SnapshotFileWriter : IDisposable
     private readonly Action<Zxid>? _completed;
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferLength);
     private IDiskFile? _file;
-    private Adler32 _adler = new();
+    private readonly Adler32 _adler = new();
     private int _buffered;
     private long _written;
     private long _writtenOut;
@@ -114,7 +115,7 @@ internal sealed class SnapshotFileWriter : IDisposable
     private void AppendSeal()
     {
         Span<byte> seal = stackalloc byte[SnapshotFileReader.SealLength];
-        BinaryPrimitives.WriteInt64BigEndian(seal, _adler.Value);
+        BinaryPrimitives.WriteInt64BigEndian(seal, _adler.GetCurrentHashAsUInt32());
         BinaryPrimitives.WriteInt32BigEndian(seal[8..], 1);
         seal[12] = (byte)'/';
         Append(seal);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Text;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Peers;
@@ -100,7 +101,8 @@ internal sealed class MemberFiles(ProgramMember member)
         (string path, byte[] bytes, int record, int value) = FindRecord(znode);
         bytes[value] = (byte)'V';
         int length = LogRecord.ReadPrefix(bytes.AsSpan(record)).Length;
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(record), Adler32.Compute(bytes.AsSpan(record + LogRecord.PrefixLength, length)));
+        BinaryPrimitives.WriteInt64BigEndian(
+            bytes.AsSpan(record), Adler32.HashToUInt32(bytes.AsSpan(record + LogRecord.PrefixLength, length)));
         File.WriteAllBytes(path, bytes);
     }
 
