@@ -10,7 +10,10 @@ internal static class SlabHash
     public static uint Of(ReadOnlySpan<char> text) => (uint)string.GetHashCode(text, StringComparison.Ordinal);
 
     /// <summary>The hash of a number and a text, such as a parent's slot and a child's name.</summary>
-    public static uint Of(int number, ReadOnlySpan<char> text) => Mix(Of(text) ^ ((uint)number * 0x9E3779B1));
+    public static uint Of(int number, ReadOnlySpan<char> text) => Combine(number, Of(text));
+
+    /// <summary>The hash of a number and a text whose own hash is already known.</summary>
+    public static uint Combine(int number, uint textHash) => Mix(textHash ^ ((uint)number * 0x9E3779B1));
 
     /// <summary>The hash of two integers.</summary>
     public static uint Of(int left, int right) => Mix(((uint)left * 0x9E3779B1) ^ ((uint)right * 0x85EBCA77));

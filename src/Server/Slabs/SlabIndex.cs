@@ -11,6 +11,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
 {
     private const int ChunkBits = 10;
     private const int ChunkSize = 1 << ChunkBits;
+    private const int PrefetchDepth = 3;
 
     private int[]?[] _chunks = [];
     private uint _mask = ChunkSize - 1;
@@ -71,6 +72,26 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
         _chunks = new int[]?[((_mask + _split) >> ChunkBits) + 1];
         for (int i = 0; i < _chunks.Length; i++)
             _chunks[i] = new int[ChunkSize];
+    }
+
+    /// <summary>
+    /// Loads the buckets of several hashes, and their first entries, into the CPU cache. The reads within each pass are independent, so
+    /// their cache misses overlap, unlike those of consecutive lookups. Overwrites the hashes.
+    /// </summary>
+    public void Prefetch(Span<uint> hashes)
+    {
+        if (_count == 0)
+            return;
+
+        foreach (ref uint hash in hashes)
+            hash = (uint)Bucket(BucketOf(hash));
+
+        // An exhausted chain stays at slot 0, which is readable. A branch on it would stall the following reads.
+        for (int depth = 0; depth < PrefetchDepth; depth++)
+        {
+            foreach (ref uint slot in hashes)
+                slot = (uint)slab[(int)slot].NextInBucket;
+        }
     }
 
     private uint BucketOf(uint hash)

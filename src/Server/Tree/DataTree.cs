@@ -92,7 +92,7 @@ internal sealed class DataTree
         if (parent == 0)
             return ErrorCode.NoNode;
 
-        NewZnode place = new(parent, name, path.Length);
+        NewZnode place = new(parent, name, SlabHash.Of(parent, name), path.Length);
         if (_store.FindChild(parent, name, place.Hash) is var present and not 0)
         {
             znode = new Znode(_store, present);
@@ -174,7 +174,8 @@ internal sealed class DataTree
 
     private int AddFirst(int parent, string path, long aclId, in PersistedStat stat)
     {
-        NewZnode place = new(parent, path.AsSpan(path.LastIndexOf('/') + 1), path.Length);
+        ReadOnlySpan<char> name = path.AsSpan(path.LastIndexOf('/') + 1);
+        NewZnode place = new(parent, name, SlabHash.Of(parent, name), path.Length);
         return Add(place, [], hasData: true, aclId, stat, TreeDigest.OfZnode(path, [], stat));
     }
 
@@ -289,12 +290,24 @@ internal sealed class DataTree
     public bool Restore(ReadOnlySpan<char> path, in SnapshotZnode znode, ReadOnlySpan<byte> data)
     {
         NewZnode place = default;
-        if (path.IsEmpty ? _store.Root != 0 : !FindFreePlace(path, out place))
+        if (path.IsEmpty ? _store.Root != 0 : !FindFreePlace(path, znode.NameHash, out place))
             return false;
 
         Acls.AcquireId(znode.AclId);
         Add(place, data, znode.HasData, znode.AclId, znode.Stat, znode.Digest);
         return true;
+    }
+
+    /// <summary>
+    /// Prefetches the index for the next few znodes of a snapshot. It assumes that they are siblings of the last restored znode, and a
+    /// wrong guess only wastes the reads.
+    /// </summary>
+    public void Prefetch(ReadOnlySpan<SnapshotZnode> znodes)
+    {
+        Span<uint> hashes = stackalloc uint[znodes.Length];
+        for (int i = 0; i < znodes.Length; i++)
+            hashes[i] = SlabHash.Combine(_lastParent, znodes[i].NameHash);
+        _store.Prefetch(hashes);
     }
 
     /// <summary>Whether a snapshot is being written.</summary>
@@ -322,15 +335,15 @@ internal sealed class DataTree
     /// <summary>The position of a new znode. The default value represents the root.</summary>
     /// <param name="parent">The parent's slot.</param>
     /// <param name="name">The last element of the path.</param>
+    /// <param name="hash">The hash of the parent and name.</param>
     /// <param name="pathLength">The length of the full path in characters.</param>
-    private readonly ref struct NewZnode(int parent, ReadOnlySpan<char> name, int pathLength)
+    private readonly ref struct NewZnode(int parent, ReadOnlySpan<char> name, uint hash, int pathLength)
     {
         public int Parent { get; } = parent;
 
         public ReadOnlySpan<char> Name { get; } = name;
 
-        /// <summary>The hash of the parent and name, computed once for both the lookup and the insertion.</summary>
-        public uint Hash { get; } = SlabHash.Of(parent, name);
+        public uint Hash { get; } = hash;
 
         public int PathLength { get; } = pathLength;
     }
@@ -364,7 +377,7 @@ internal sealed class DataTree
     private long SizeOf(int slot) => _store.PathLengthOf(slot) + _store[slot].Content.DataSize;
 
     /// <summary>Finds the position for a restored znode. Caches the parent, because snapshots list siblings consecutively.</summary>
-    private bool FindFreePlace(ReadOnlySpan<char> path, out NewZnode place)
+    private bool FindFreePlace(ReadOnlySpan<char> path, uint nameHash, out NewZnode place)
     {
         int slash = path.LastIndexOf('/');
         ReadOnlySpan<char> name = path[(slash + 1)..];
@@ -380,7 +393,7 @@ internal sealed class DataTree
 
         if (_lastParent == 0)
             return false;
-        place = new NewZnode(_lastParent, name, path.Length);
+        place = new NewZnode(_lastParent, name, SlabHash.Combine(_lastParent, nameHash), path.Length);
         return _store.FindChild(place.Parent, name, place.Hash) == 0;
     }
 }

@@ -1,8 +1,10 @@
+using Coordination.Server.Slabs;
+
 namespace Coordination.Server.Tree;
 
 /// <summary>A decoded snapshot znode. Its path and data are stored in the part that contains it.</summary>
 internal readonly record struct SnapshotZnode(
-    int PathStart, int PathLength, int DataStart, int DataLength, bool HasData, long AclId, PersistedStat Stat, uint Digest);
+    int PathStart, int PathLength, int DataStart, int DataLength, bool HasData, long AclId, PersistedStat Stat, uint Digest, uint NameHash);
 
 /// <summary>
 /// A batch of decoded snapshot znodes that are not in a tree yet. Batches are reused, so loading allocates memory only for the znodes
@@ -27,8 +29,8 @@ internal sealed class SnapshotPart
     /// <summary>Whether the part must be cleared before more znodes are added.</summary>
     public bool IsFull => Count == Capacity || _pathsEnd >= MaxBytes || _dataEnd >= MaxBytes;
 
-    /// <summary>The znode at an index, in file order.</summary>
-    public ref readonly SnapshotZnode this[int index] => ref _znodes[index];
+    /// <summary>The znodes, in file order.</summary>
+    public ReadOnlySpan<SnapshotZnode> Znodes => _znodes.AsSpan(0, Count);
 
     /// <summary>The full path of a znode.</summary>
     public ReadOnlySpan<char> PathOf(in SnapshotZnode znode) => _paths.AsSpan(znode.PathStart, znode.PathLength);
@@ -56,7 +58,9 @@ internal sealed class SnapshotPart
     /// <summary>Adds a znode with the path and data from the last calls to <c>RoomForPath</c> and <c>KeepData</c>.</summary>
     public void Add(int pathLength, int dataLength, bool hasData, long aclId, in PersistedStat stat, uint digest)
     {
-        _znodes[Count++] = new SnapshotZnode(_pathsEnd, pathLength, _dataEnd, dataLength, hasData, aclId, stat, digest);
+        ReadOnlySpan<char> path = _paths.AsSpan(_pathsEnd, pathLength);
+        uint nameHash = SlabHash.Of(path[(path.LastIndexOf('/') + 1)..]);
+        _znodes[Count++] = new SnapshotZnode(_pathsEnd, pathLength, _dataEnd, dataLength, hasData, aclId, stat, digest, nameHash);
         _pathsEnd += pathLength;
         _dataEnd += dataLength;
     }

@@ -11,6 +11,7 @@ internal sealed class TreeSnapshotLoader
     // The assumed size of a small znode, used to estimate the capacity to reserve from the file size.
     private const int SmallZnode = 128;
     private const int MaxRoom = 1 << 26;
+    private const int PrefetchCount = 32;
 
     private readonly List<PersistedSession> _sessions;
     private readonly DataTree _tree;
@@ -49,9 +50,13 @@ internal sealed class TreeSnapshotLoader
     /// <exception cref="JuteFormatException">A znode appears twice or before its parent.</exception>
     public void Place(SnapshotPart part)
     {
-        for (int i = 0; i < part.Count; i++)
+        ReadOnlySpan<SnapshotZnode> znodes = part.Znodes;
+        for (int i = 0; i < znodes.Length; i++)
         {
-            ref readonly SnapshotZnode znode = ref part[i];
+            if (i % PrefetchCount == 0)
+                _tree.Prefetch(znodes.Slice(i, Math.Min(PrefetchCount, znodes.Length - i)));
+
+            ref readonly SnapshotZnode znode = ref znodes[i];
             if (!_tree.Restore(part.PathOf(znode), znode, part.DataOf(znode)))
                 throw SnapshotDecoder.Invalid($"znode '{part.PathOf(znode)}' appears twice or before its parent");
         }

@@ -24,6 +24,9 @@ internal sealed class ZnodeStore
     /// <summary>Reserves index capacity for this many znodes. Has no effect unless the index is empty.</summary>
     public void Reserve(int count) => _names.Reserve(count);
 
+    /// <inheritdoc cref="SlabIndex{T}.Prefetch"/>
+    public void Prefetch(Span<uint> hashes) => _names.Prefetch(hashes);
+
     /// <summary>Number of znodes.</summary>
     public int Count => _znodes.Count;
 
