@@ -18,9 +18,9 @@ internal sealed class PolledConnection(
 
     /// <summary>
     /// The last read did not fill its buffer and epoll has reported nothing since, so another read would find nothing. Skipping it
-    /// saves half of all receive calls. True at first, because epoll also reports a socket's initial state.
+    /// saves half of all receive calls. False at first, so that a handshake that has already arrived shares this iteration's fsync.
     /// </summary>
-    private bool _isDrained = true;
+    private bool _isDrained;
 
     /// <summary>Epoll may report the end together with bytes. After that, only an empty read shows that the socket is drained.</summary>
     private bool _mayHaveEnded;
