@@ -50,6 +50,8 @@ internal sealed class OutboxFlusher(
         ScheduleWaitingReads();
         peers?.Traffic.ListenFor(isStopping || replica.IsAwaitingCommits);
         ReportPackets();
+        if (dependencies.Runner is PollingThread polling)
+            polling.IsLogBusy = !IsLogDurable;
         return true;
     }
 

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>When the watchdog may replace a loop thread that fsyncs in place.</summary>
+/// <summary>Which batches the loop thread fsyncs in place, and when the watchdog may replace it.</summary>
 public sealed class SyncInPlaceTests
 {
     /// <summary>Before the fsync, the outboxes still hold the entries, so a replacement thread would write them twice.</summary>
@@ -30,6 +30,31 @@ public sealed class SyncInPlaceTests
         bool goesOn = pipeline.SyncInPlace();
 
         Assert.Equal((false, false), (wasLeftEarly, goesOn));
+    }
+
+    [Theory]
+    [InlineData(32, 100, true)]
+    [InlineData(33, 100, false)]
+    [InlineData(1, 65_536, true)]
+    [InlineData(1, 65_537, false)]
+    public void Only_a_batch_within_the_size_limits_is_synced_in_place(int entries, int length, bool expected)
+    {
+        using ManualResetEventSlim isReady = new(initialState: true);
+        using ServerMetrics metrics = new(meters: null);
+        ServerLog log = new(NullLogger.Instance, new MonotonicClock(TimeProvider.System));
+        DiskReserve space = new(new FailingDisk { Room = new DiskSpace(1 << 30, 1 << 30) }, new() { DataDirectory = "data" }, bytes: 0);
+        SyncObserver observer = new(log, metrics, TimeSpan.MaxValue, new(space, static _ => { }, static _ => { }, log));
+        using LogPipeline pipeline = new(new HangingLog(isReady), static _ => { }, observer, static () => { });
+        LogBatch batch = new();
+        using FrameBuffer bytes = batch.Bytes;
+        for (int i = 1; i <= entries; i++)
+            batch.Add(new Zxid(i), new byte[length]);
+
+        bool isTaken = pipeline.TryTakeInPlace(batch);
+        if (isTaken)
+            pipeline.SyncInPlace();
+
+        Assert.Equal(expected, isTaken);
     }
 
     private sealed class HangingLog(ManualResetEventSlim until) : ILogStore

@@ -46,6 +46,9 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     /// <summary>Whether the thread was started. Until then, commands only queue up.</summary>
     public bool IsStarted => _turn is not null;
 
+    /// <summary>Whether the log thread is writing. This thread then does not spin, because an fsync outlasts the spin.</summary>
+    public bool IsLogBusy { get; set; }
+
     /// <summary>Registers a transport. Call it before the transport watches a descriptor.</summary>
     /// <param name="ready">Receives the epoll event mask and the descriptor.</param>
     /// <param name="failed">Receives exceptions on this thread. The thread continues, because the process may belong to an application.</param>
@@ -159,7 +162,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
 
     private int Wait(int milliseconds)
     {
-        if (_spin.Duration == 0 || milliseconds == 0)
+        if (_spin.Duration == 0 || milliseconds == 0 || IsLogBusy)
             return _epoll.Wait(milliseconds);
 
         long start = Stopwatch.GetTimestamp();

@@ -19,6 +19,9 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>Milliseconds between watchdog checks. The loop thread is replaced after one to two intervals.</summary>
     public const int LookInterval = 20;
 
+    private const int MaxEntriesInPlace = 32;
+    private const int MaxBytesInPlace = 64 << 10;
+
     private readonly object _gate = new();
     private readonly ILogStore _storage;
     private readonly Action<LoopInput> _post;
@@ -89,9 +92,13 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>Ends the current log file, which makes a snapshot due.</summary>
     public void EndFile() => Submit(Roll);
 
-    /// <summary>Takes the entries for an fsync in place, if the log is idle and fast. The caller must then call <see cref="SyncInPlace"/>.</summary>
+    /// <summary>Takes a small batch if the log is idle and fast. The caller must then call <see cref="SyncInPlace"/>.</summary>
     public bool TryTakeInPlace(LogBatch batch)
     {
+        // A large batch means that clients have many requests in flight, so the loop has work to do during the fsync.
+        if (batch.Entries.Count > MaxEntriesInPlace || batch.Bytes.Length > MaxBytesInPlace)
+            return false;
+
         lock (_gate)
         {
             if (_isBusy || _hasFailed || HasWaiting || _typicalSync > SlowForInPlace)
