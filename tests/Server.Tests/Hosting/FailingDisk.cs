@@ -13,7 +13,7 @@ internal sealed class FailingDisk : IDisk
     /// <summary>Returns the extra delay of each fdatasync, in milliseconds.</summary>
     public Func<int>? Delay { get; set; }
 
-    /// <summary>Runs with the call name and the path before a file is opened or written. Throw from it to fail the call.</summary>
+    /// <summary>Runs with the call name and the path before an open, a write or a writeback. Throw from it to fail the call.</summary>
     public Action<string, string>? Calling { get; set; }
 
     public IDiskFile Open(string path, DiskOpenMode mode)
@@ -81,6 +81,12 @@ internal sealed class FailingDisk : IDisk
         }
 
         public void WriteOut(long offset, long length) => file.WriteOut(offset, length);
+
+        public void StartWriteback(long offset, long length)
+        {
+            disk.Calling?.Invoke("sync_file_range", Path);
+            file.StartWriteback(offset, length);
+        }
 
         public void Sync() => file.Sync();
 

@@ -72,6 +72,8 @@ internal sealed class StoppableDisk(IDisk disk, CancellationToken cancellation) 
 
         public void WriteOut(long offset, long length) => file.WriteOut(offset, length);
 
+        public void StartWriteback(long offset, long length) => file.StartWriteback(offset, length);
+
         public void Sync() => file.Sync();
 
         public void Dispose() => file.Dispose();

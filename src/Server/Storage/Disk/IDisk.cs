@@ -80,6 +80,12 @@ internal interface IDiskFile : IDisposable
     /// <exception cref="DiskSyncException">Fatal, as for <see cref="SyncData"/>: the next fsync might not report the error.</exception>
     void WriteOut(long offset, long length);
 
+    /// <summary>Starts writing a range to the disk without waiting, so that the next fsync has less to do. Makes nothing durable.</summary>
+    /// <exception cref="DiskSyncException">Fatal, as for <see cref="WriteOut"/>.</exception>
+    void StartWriteback(long offset, long length)
+    {
+    }
+
     /// <summary>Makes content and metadata durable.</summary>
     /// <exception cref="DiskSyncException">Fatal, as for <see cref="SyncData"/>.</exception>
     void Sync();

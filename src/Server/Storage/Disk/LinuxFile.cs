@@ -152,21 +152,11 @@ internal sealed unsafe class LinuxFile : IDiskFile
 
     public void WriteOut(long offset, long length)
     {
-        while (Posix.SyncRange(Descriptor, offset, length, Posix.WaitBeforeWriteWaitAfter) != 0)
-        {
-            if (Posix.WasInterrupted)
-                continue;
-
-            // If the call is unsupported or forbidden, it did nothing. Any other error comes from the disk and is reported only once, so
-            // the next fsync would succeed.
-            int errno = System.Runtime.InteropServices.Marshal.GetLastPInvokeError();
-            if (errno is Posix.NotImplemented or Posix.InvalidArgument or Posix.NotSupported or Posix.IllegalSeek or Posix.NotPermitted)
-                return;
-            throw Posix.SyncFailure("sync_file_range", Path);
-        }
-
-        _ = Posix.Advise(Descriptor, offset, length, Posix.NotNeeded);
+        if (TrySyncRange(offset, length, Posix.WaitBeforeWriteWaitAfter))
+            _ = Posix.Advise(Descriptor, offset, length, Posix.NotNeeded);
     }
+
+    public void StartWriteback(long offset, long length) => _ = TrySyncRange(offset, length, Posix.WriteWithoutWaiting);
 
     public void Sync()
     {
@@ -187,6 +177,24 @@ internal sealed unsafe class LinuxFile : IDiskFile
         if (_isLocked)
             _ = Posix.Lock(descriptor, Posix.Unlock);
         _ = Posix.Close(descriptor);
+    }
+
+    private bool TrySyncRange(long offset, long length, uint flags)
+    {
+        while (Posix.SyncRange(Descriptor, offset, length, flags) != 0)
+        {
+            if (Posix.WasInterrupted)
+                continue;
+
+            // If the call is unsupported or forbidden, it did nothing. Any other error comes from the disk and is reported only once, so
+            // the next fsync would succeed.
+            int errno = System.Runtime.InteropServices.Marshal.GetLastPInvokeError();
+            if (errno is Posix.NotImplemented or Posix.InvalidArgument or Posix.NotSupported or Posix.IllegalSeek or Posix.NotPermitted)
+                return false;
+            throw Posix.SyncFailure("sync_file_range", Path);
+        }
+
+        return true;
     }
 
     private static int OpenDescriptor(string path, int flags, int mode)

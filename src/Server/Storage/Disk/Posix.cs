@@ -37,6 +37,7 @@ internal static partial class Posix
     public const int NotImplemented = 38;
     public const int NotSupported = 95;
     public const int QuotaExceeded = 122;
+    public const uint WriteWithoutWaiting = 2;
     public const uint WaitBeforeWriteWaitAfter = 7;
     public const int NotNeeded = 4;
     private const string Library = "libc";

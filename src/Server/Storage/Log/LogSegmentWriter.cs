@@ -68,10 +68,14 @@ internal sealed class LogSegmentWriter : IDisposable
 
         _file.Write(bytes, Position);
         Position += bytes.Length;
-        if (Position > _zeroedTo && _block > 0 && bytes.Length < LargeWrite)
-            ZeroAhead();
         Unsynced += bytes.Length;
+        if (Position > _zeroedTo && _block > 0 && Unsynced < LargeWrite)
+            ZeroAhead();
     }
+
+    /// <summary>Starts writing the unsynced bytes to the disk. Only <see cref="Sync"/> makes them durable.</summary>
+    /// <exception cref="DiskSyncException">Fatal.</exception>
+    public void StartWriteback() => _file.StartWriteback(Position - Unsynced, Unsynced);
 
     /// <summary>Makes all written data durable. The first call also gives the file its final name, durably.</summary>
     /// <param name="force">False skips the fsync, except on the first call.</param>

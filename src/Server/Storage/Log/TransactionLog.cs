@@ -12,6 +12,9 @@ internal sealed class TransactionLog : IDisposable
     // A staging buffer above this size is released after use, because such large batches are rare.
     private const int KeptBuffer = 4 * 1024 * 1024;
 
+    // This many staged bytes go to the disk at once, so that the disk works while the rest of the batch is checksummed and copied.
+    private const int EarlyWriteBytes = 256 * 1024;
+
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
     private LogSegmentWriter? _segment;
@@ -120,6 +123,11 @@ internal sealed class TransactionLog : IDisposable
         _staged += LogRecord.Write(_staging.AsSpan(_staged), entry);
         Last = zxid;
         RecordsSinceRoll++;
+        if (_staged >= EarlyWriteBytes && _options.ForceSync)
+        {
+            WriteStaged();
+            _segment.StartWriteback();
+        }
     }
 
     private void WriteStaged()
