@@ -11,7 +11,6 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
 {
-    /// <summary>The name of the file.</summary>
     public const string Name = "commitRecord";
 
     private const int Size = 512;
@@ -85,8 +84,8 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     }
 
     /// <summary>
-    /// Durably resets the committed zxid after the history was salvaged up to <paramref name="last"/>. The record keeps its gaps up to that
-    /// epoch, so that other members can still distinguish this history from another with the same epoch numbers.
+    /// Durably resets the committed zxid after the history was salvaged up to <paramref name="last"/>. The recorded epoch gaps up to that
+    /// epoch stay, so that other members can still distinguish this history from another with the same epoch numbers.
     /// </summary>
     public void Shorten(Zxid last)
     {

@@ -8,7 +8,6 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class DataDirectoryLock : IDisposable
 {
-    /// <summary>The name of the lock file.</summary>
     public const string FileName = "coordination.lock";
 
     private readonly IDisposable _lock;

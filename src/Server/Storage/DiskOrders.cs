@@ -35,7 +35,10 @@ internal readonly record struct DiskCompletion(
     DiskCompletionKind Kind, Zxid Zxid = default, int AcceptedEpoch = 0, int CurrentEpoch = 0, StorageRecovery? Found = null,
     IReceivedSnapshot? Installed = null)
 {
-    /// <summary>Notifies the consensus core. Replace the tree first after an installation, or if it is ahead of a truncation.</summary>
+    /// <summary>
+    /// Notifies the consensus core. The caller must first replace the tree after an installation, or after a truncation to a point before
+    /// the tree's last transaction.
+    /// </summary>
     public void Tell(ZabPeer peer)
     {
         switch (Kind)
@@ -77,7 +80,7 @@ internal sealed class DiskOrders(StorageEngine storage, EpochFiles epochs)
             Append(work, done, order.AfterEntries, completions);
             done = order.AfterEntries;
 
-            // Configuration commands are handled elsewhere, because their files are outside the log and snapshot directories.
+            // Configuration commands are not executed here, because their files are outside the log and snapshot directories.
             if (order.Kind == DiskOrderKind.Suspect)
                 storage.MarkUnusable(order.Reason!);
             else if (order.IsAnswered)

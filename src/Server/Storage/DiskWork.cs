@@ -12,13 +12,11 @@ internal sealed class DiskWork
     private readonly LogBatch _entries = new();
     private readonly LogBatch _part = new();
 
-    /// <summary>Whether there is nothing to do.</summary>
     public bool IsEmpty => _entries.Entries.Count == 0 && _orders.Count == 0;
 
     /// <summary>The total size of the entries in bytes.</summary>
     public int Bytes => _entries.Bytes.Length;
 
-    /// <summary>The number of entries.</summary>
     public int Count => _entries.Entries.Count;
 
     /// <summary>The commands. Each records how many entries precede it.</summary>

@@ -19,7 +19,6 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
 
     private readonly string _static = Path.GetFullPath(configurationFile);
 
-    /// <summary>The path of the proposed configuration.</summary>
     public string NextPath => _static + ".dynamic.next";
 
     /// <summary>The path of the backup of the operator's original static file.</summary>

@@ -67,7 +67,7 @@ internal sealed class EpochFiles
         if (accepted < current)
             throw Promised(directory, accepted, current);
 
-        // The new instance ignores an existing announcement file, because that file may not have been fsynced.
+        // Ignore an existing currentEpoch.tmp, because it may not have been fsynced.
         EpochFiles files = new(disk, directory, savedAccepted ?? Missing, savedCurrent ?? Missing);
         files.Save(accepted, current);
         return files;

@@ -5,21 +5,18 @@ namespace Coordination.Server.Storage;
 /// <summary>The first 16 bytes of a log or snapshot: a magic number, the format version, and a database ID that Apache ignores.</summary>
 internal static class FileHeader
 {
-    /// <summary>The size of the header in bytes.</summary>
     public const int Length = 16;
 
-    /// <summary>"ZKLG".</summary>
+    /// <summary>The ASCII bytes "ZKLG".</summary>
     public const int LogMagic = 0x5A4B4C47;
 
-    /// <summary>"ZKSN".</summary>
+    /// <summary>The ASCII bytes "ZKSN".</summary>
     public const int SnapshotMagic = 0x5A4B534E;
 
     private const int FormatVersion = 2;
 
-    /// <summary>Writes the header of a log.</summary>
     public static void WriteLog(Span<byte> destination) => Write(destination, LogMagic, databaseId: 0);
 
-    /// <summary>Writes the header of a snapshot.</summary>
     public static void WriteSnapshot(Span<byte> destination) => Write(destination, SnapshotMagic, databaseId: -1);
 
     /// <summary>Reads the magic number. Apache's reader checks no other field, so neither does this one.</summary>

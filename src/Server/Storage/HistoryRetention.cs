@@ -33,7 +33,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         if (doomed.Count == 0)
             return;
 
-        // List the snapshots at which the history can start, oldest first. The last of them is kept anyway, because of SnapRetainCount.
+        // List the snapshots at which the history can start, oldest first. The newest is always kept, because of SnapRetainCount.
         long now = policy.Now();
         List<Start> starts = [.. whole.Skip(options.SnapRetainCount - 1).Reverse().Select(file => StartOf(file, logs, now))];
         long period = (long)policy.Duration.TotalMilliseconds;

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Storage;
 
-/// <summary>Sentences that every message about damaged data files shares.</summary>
+/// <summary>Advice that is shared by all messages about damaged data files.</summary>
 internal static class RepairAdvice
 {
     /// <summary>

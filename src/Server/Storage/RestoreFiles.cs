@@ -3,19 +3,25 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>What a restore leaves in a data directory beside its snapshot: the files that it replaced, and the mark of a joined member.</summary>
+/// <summary>
+/// The files that a restore leaves in a data directory: the replaced files, and a marker if the member copied another member's restored
+/// state.
+/// </summary>
 internal static class RestoreFiles
 {
-    /// <summary>The start of the name of a folder with old files. The new epoch follows.</summary>
+    /// <summary>The name prefix of the folder with the replaced files. The restore's epoch follows it.</summary>
     public const string OldDataPrefix = "before-restore-";
 
-    /// <summary>The start of the name of the file that marks a copy of another member's restored state. The restore's epoch follows.</summary>
+    /// <summary>The name prefix of the marker file for a copy of another member's restored state. The restore's epoch follows it.</summary>
     public const string JoinedPrefix = "joined.";
 
     /// <summary>The name of the folder with the files that a restore replaced.</summary>
     public static string OldDataFolder(int epoch) => string.Create(CultureInfo.InvariantCulture, $"{OldDataPrefix}{epoch}");
 
-    /// <summary>The name of the mark. It has no effect once the member has synchronized with a leader, because its epoch is then higher.</summary>
+    /// <summary>
+    /// The name of the marker file. It has no effect once the member has synchronized with a leader, because the member's epoch is then
+    /// higher.
+    /// </summary>
     public static string JoinedName(int epoch) => string.Create(CultureInfo.InvariantCulture, $"{JoinedPrefix}{epoch}");
 
     /// <summary>Whether a directory in this epoch is a copy of another member's restored state.</summary>
@@ -23,8 +29,8 @@ internal static class RestoreFiles
         epoch >= RestoredHistory.FirstEpoch && disk.Exists(Path.Combine(storage.SnapshotFiles, JoinedName(epoch)));
 
     /// <summary>
-    /// Moves logs from before a restore aside, where no purge finds them. They are still in place if the restore was not told about the log
-    /// directory, and the replaced snapshots are incomplete without them.
+    /// Moves logs from before a restore to the folder of replaced files, out of reach of purges. Such logs remain if the restore command
+    /// was not given the log directory, and the replaced snapshots are incomplete without them.
     /// </summary>
     public static void KeepOldLogs(IDisk disk, StorageOptions storage, List<string> notes)
     {
@@ -34,7 +40,7 @@ internal static class RestoreFiles
             return;
         }
 
-        // A restore records a gap from zero to its epoch, so no log that the history needs can begin there.
+        // A restore records a gap from zxid 0 to its own epoch, so a log that begins in that gap predates the restore.
         bool IsOld(string name) => DataFileName.TryParseLog(name, out Zxid first) && record.Gaps.FindSkip(first) == Zxid.Zero;
         if (MoveAside(disk, storage.DataLogDirectory!, epoch, IsOld))
             notes.Add($"Moved the logs from before the restore to '{Path.Combine(storage.DataLogDirectory!, OldDataFolder(epoch))}'.");

@@ -8,7 +8,6 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class ResyncFile(IDisk disk, StorageOptions options)
 {
-    /// <summary>The name of the file.</summary>
     public const string Name = "needsResync";
 
     private readonly string _path = Path.Combine(options.SnapshotFiles, Name);

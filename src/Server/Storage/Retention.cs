@@ -49,8 +49,8 @@ internal static class Retention
         for (int i = firstKept; i < logs.Count; i++)
             behind += logs[i].Length;
 
-        // The loop keeps one file beyond the cheap range. A lagging member's last entry may be at the end of that file, and is needed to
-        // match the member's history.
+        // Keep one log more than the cheap range covers. A lagging member's last entry may be at the end of that log, and the leader needs
+        // that entry to match the member's history.
         int kept = firstKept;
         while (kept > 0 && behind <= cheap && logs[kept - 1].Length <= room)
         {

@@ -4,8 +4,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The host's access to the disk. One thread at a time uses the log (<see cref="AppendAndFlush"/>, <see cref="Roll"/>). Another thread may
-/// write a snapshot and purge at the same time. Purges wait for each other.
+/// Owns the logs and snapshots of a data directory. One thread at a time uses the log (<see cref="AppendAndFlush"/>, <see cref="Roll"/>).
+/// Another thread may write a snapshot and purge at the same time. Purges wait for each other.
 /// </summary>
 internal sealed class StorageEngine : ILogStore, IDisposable
 {
@@ -166,7 +166,6 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return CarryOut(plan, doomed, pause, isHurried);
     }
 
-    /// <summary>The total size of the snapshot files.</summary>
     public long SnapshotBytes() => _snapshots.Files().Sum(file => file.Length);
 
     /// <summary>The total size of the log files, including the padding of the current one.</summary>

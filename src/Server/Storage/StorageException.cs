@@ -95,7 +95,6 @@ internal sealed class CorruptLogException(string path, long offset, string reaso
     /// <inheritdoc/>
     public override string Damage => $"the transaction log '{Path}' is damaged at offset {Offset}: {Reason}";
 
-    /// <summary>The file.</summary>
     public string Path { get; } = path;
 
     /// <summary>Where the first bad record begins.</summary>
@@ -112,7 +111,6 @@ internal sealed class CorruptSnapshotException(string path, long offset, string 
     /// <inheritdoc/>
     public override string Damage => $"the snapshot '{Path}' cannot be read at offset {Offset}: {Reason}";
 
-    /// <summary>The file.</summary>
     public string Path { get; } = path;
 
     /// <summary>Where reading ended, in uncompressed bytes.</summary>

@@ -41,7 +41,7 @@ internal sealed record StorageOptions
     /// <summary>The most bytes of logs kept for lagging members, beyond what the snapshots need. Zero on a standalone server.</summary>
     public long MaxLaggingLogBytes { get; init; }
 
-    /// <summary>How many bytes at the end of the history are also in memory, so that a lagging member needs no files for them.</summary>
+    /// <summary>How many bytes of the newest entries are also in memory, from where they can be sent to a lagging member.</summary>
     public long BytesInMemory { get; init; }
 
     /// <summary>The most bytes of otherwise purgeable logs that are kept for active readers.</summary>
@@ -56,13 +56,15 @@ internal sealed record StorageOptions
     /// <summary>Whether a member may vote if it has only the empty snapshot that an earlier start wrote to a new directory.</summary>
     public bool TrustsFirstSnapshot { get; init; } = true;
 
-    /// <summary>Whether a member without data may get its vote without a leader's snapshot, and so needs the empty one.</summary>
+    /// <summary>
+    /// Whether a member without data may start voting without a leader's snapshot. Such a member writes an empty first snapshot.
+    /// </summary>
     public bool BootstrapsWhenAllEmpty { get; init; }
 
     /// <summary>Whether logs without any snapshot are replayed on an empty tree (<c>snapshot.trust.empty</c>).</summary>
     public bool TrustsMissingSnapshot { get; init; }
 
-    /// <summary>Whether damaged files are set aside, to be replaced by a leader's snapshot, instead of stopping the start.</summary>
+    /// <summary>Whether a member with damaged files starts anyway and replaces them with a leader's snapshot.</summary>
     public bool RepairsDamage { get; init; }
 
     /// <summary>The maximum number of file sets in the quarantine folder.</summary>
@@ -71,13 +73,10 @@ internal sealed record StorageOptions
     /// <summary>The random source that staggers the snapshots of different servers.</summary>
     public Random Random { get; init; } = new();
 
-    /// <summary>The directory of the snapshot files.</summary>
     public string SnapshotFiles => Path.Combine(DataDirectory, DataFileName.FormatDirectory);
 
-    /// <summary>The directory of the log files.</summary>
     public string LogFiles => Path.Combine(DataLogDirectory ?? DataDirectory, DataFileName.FormatDirectory);
 
-    /// <summary>Throws if an option is invalid.</summary>
     public void Validate()
     {
         Require(DataDirectory.Length > 0, "dataDir must be set");

@@ -13,7 +13,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     private const int ShareByDefault = 20;
     private const int LargestShare = 16 << 20;
 
-    /// <summary>Writes resume when free space exceeds the reserve by the reserve divided by this value.</summary>
+    /// <summary>Writes resume when free space exceeds the reserve by a margin of <c>reserve / MarginPart</c>.</summary>
     private const int MarginPart = 4;
 
     /// <summary>Writes are also rejected below this many free inodes, because every start and snapshot begins a new log.</summary>
@@ -23,8 +23,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     private const long LeastGain = 1 << 20;
 
     /// <summary>
-    /// A snapshot must also free at least the reserve divided by this value. Otherwise, a busy server would write a snapshot at every
-    /// check.
+    /// A snapshot must also free at least <c>reserve / GainPart</c> bytes. Otherwise, a busy server would write a snapshot at every check.
     /// </summary>
     private const int GainPart = 16;
 
@@ -35,7 +34,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public bool IsReached { get; private set; }
 
     /// <summary>
-    /// Whether free space is below the level at which writes resume. If so, all files that are not needed must be deleted.
+    /// Whether free space is below the level at which writes resume. The server then deletes every file that it does not need.
     /// </summary>
     public bool IsShort { get; private set; }
 
@@ -58,8 +57,8 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public long Room => Math.Max(0, Free - Mark);
 
     /// <summary>
-    /// How many bytes of the reserve may be used for client writes while the ensemble members that have free space are down. The value does
-    /// not exceed the margin that must be free before writes resume.
+    /// How many bytes of the reserve client writes may use when the members that still have free space are down. It is at most the margin
+    /// that must be free before writes resume.
     /// </summary>
     public int ShareForWrites => Mark == 0 ? LargestShare : (int)Math.Min(Mark / MarginPart, LargestShare);
 

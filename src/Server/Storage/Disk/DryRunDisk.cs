@@ -1,11 +1,9 @@
 namespace Coordination.Server.Storage;
 
-/// <summary>
-/// Reads from a disk and keeps every change in memory, so that the code of a real startup can show its result without changing a file.
-/// </summary>
+/// <summary>Reads from a real disk but keeps every change in memory, so that the startup code can run without changing any file.</summary>
 internal sealed class DryRunDisk(IDisk disk) : IDisk
 {
-    /// <summary>The files that were written, renamed or deleted, by full path. Null stands for a file that is gone.</summary>
+    /// <summary>The files that were written, renamed or deleted, by full path. A null value marks a deleted file.</summary>
     private readonly Dictionary<string, Content?> _changed = new(StringComparer.Ordinal);
     private readonly HashSet<string> _created = new(StringComparer.Ordinal);
 
@@ -66,7 +64,7 @@ internal sealed class DryRunDisk(IDisk disk) : IDisk
         return new Content(path, file.Length);
     }
 
-    /// <summary>The beginning of a real file, if there is one, with the writes that were made on top of it.</summary>
+    /// <summary>A file's content: the first bytes of the real file, if one exists, overlaid with the writes kept in memory.</summary>
     private sealed class Content(string? source, long length)
     {
         public string? Source => source;

@@ -47,7 +47,7 @@ internal static class FilePermissions
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // The model does not exist, or the file system has no modes. The file stays private.
+            // The file to copy from does not exist, or the file system has no modes. The new file stays private.
         }
     }
 

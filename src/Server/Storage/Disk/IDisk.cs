@@ -11,7 +11,6 @@ internal interface IDisk
     /// <exception cref="DiskException">The call failed.</exception>
     IDiskFile Open(string path, DiskOpenMode mode);
 
-    /// <summary>Whether a file or directory of that name exists.</summary>
     bool Exists(string path);
 
     /// <summary>Creates a directory with its parents and makes the new names durable.</summary>
@@ -97,7 +96,6 @@ internal interface IDiskFile : IDisposable
 /// <param name="FreeFiles">Files that can still be created, or <c>long.MaxValue</c> if the file system does not count them.</param>
 internal readonly record struct DiskSpace(long Free, long Total, long FreeFiles = long.MaxValue);
 
-/// <summary>How to open a file.</summary>
 internal enum DiskOpenMode
 {
     /// <summary>An existing file, for reading.</summary>

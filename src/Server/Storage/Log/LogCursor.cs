@@ -17,7 +17,6 @@ internal sealed class LogCursor(
     private LogSegmentReader? _reader;
     private int _next;
 
-    /// <summary>The zxid of the current entry.</summary>
     public Zxid Zxid { get; private set; }
 
     /// <summary>The current entry. Valid until the cursor moves.</summary>

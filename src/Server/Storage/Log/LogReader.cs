@@ -22,7 +22,7 @@ internal sealed class LogScan
 {
     private readonly List<Zxid> _endsOfEpochs = [];
 
-    /// <summary>The last record, or the zxid the scan began at.</summary>
+    /// <summary>The zxid of the last record, or the scan's starting zxid if it found no record.</summary>
     public Zxid Last { get; set; }
 
     /// <summary>The number of records after the zxid at which the scan began.</summary>
@@ -43,7 +43,7 @@ internal sealed class LogScan
     /// <summary>The files that were created but never received a record.</summary>
     public List<string> Empty { get; } = [];
 
-    /// <summary>The damaged records that were skipped because they are not after the zxid at which the scan began.</summary>
+    /// <summary>The damaged records that were skipped because they precede the start of the scan.</summary>
     public List<CorruptLogException> Skipped { get; } = [];
 
     /// <summary>Records the next transaction.</summary>
@@ -208,7 +208,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
         return true;
     }
 
-    /// <summary>Calls the handler. An undecodable entry with a valid checksum is damage, because its transaction is unknown.</summary>
+    /// <summary>Calls the handler. An entry that has a valid checksum but cannot be decoded counts as damage.</summary>
     private static void HandOver(LogEntryHandler handler, LogSegmentReader reader, string path)
     {
         try

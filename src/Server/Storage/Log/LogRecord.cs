@@ -25,7 +25,6 @@ internal static class LogRecord
     private const int ZxidOffset = 12;
     private const int TimeOffset = 20;
 
-    /// <summary>Reads the zxid of an entry.</summary>
     public static Zxid ZxidOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadInt64BigEndian(entry[ZxidOffset..]));
 
     /// <summary>The leader's Unix time in an entry, in milliseconds.</summary>
@@ -35,7 +34,6 @@ internal static class LogRecord
     public static (long Checksum, int Length) ReadPrefix(ReadOnlySpan<byte> prefix) =>
         (BinaryPrimitives.ReadInt64BigEndian(prefix), BinaryPrimitives.ReadInt32BigEndian(prefix[8..]));
 
-    /// <summary>Whether an entry matches its checksum.</summary>
     public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.HashToUInt32(entry);
 
     /// <summary>Writes a complete record.</summary>

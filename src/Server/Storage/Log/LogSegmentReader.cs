@@ -108,7 +108,7 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
         return LogReadStatus.Record;
     }
 
-    /// <summary>Makes a record the next one to read, provided that the file has that transaction at that offset.</summary>
+    /// <summary>Seeks to an offset, but only if the record there has the given zxid.</summary>
     public void SkipTo(Zxid zxid, long offset)
     {
         long next = NextOffset;

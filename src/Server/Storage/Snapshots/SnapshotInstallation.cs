@@ -25,7 +25,10 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     private readonly ResyncFile _resync = new(disk, options);
     private readonly Quarantine _quarantine = new(disk, options);
 
-    /// <summary>Whether the snapshot starts a restored history. The older files are then the only way back, so they are moved aside.</summary>
+    /// <summary>
+    /// Whether the snapshot starts a restored history. The older files are then moved aside instead of deleted, because only they can undo
+    /// the restore.
+    /// </summary>
     public bool IsRestore { get; init; }
 
     /// <summary>Installs the snapshot. No log or other snapshot may be written during the call.</summary>
