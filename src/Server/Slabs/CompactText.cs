@@ -15,10 +15,8 @@ internal static class CompactText
         return bytes.Length > text.Length && bytes.Length <= 3 * text.Length && EqualsBeyondAscii(bytes, text);
     }
 
-    /// <summary>Returns the size of a text in UTF-8 bytes.</summary>
     public static int SizeOf(ReadOnlySpan<char> text) => Encoding.UTF8.GetByteCount(text);
 
-    /// <summary>Encodes a text as UTF-8.</summary>
     public static byte[] ToBytes(ReadOnlySpan<char> text)
     {
         var bytes = new byte[SizeOf(text)];

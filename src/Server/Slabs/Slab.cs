@@ -17,13 +17,11 @@ internal sealed class Slab<T>
     private int _end = 1;
     private int _free;
 
-    /// <summary>The number of allocated slots.</summary>
     public int Count { get; private set; }
 
     /// <summary>The exclusive upper bound of the slots. It can decrease, so an enumeration must read it before each slot.</summary>
     public int End => _end;
 
-    /// <summary>The entry in a slot.</summary>
     public ref T this[int slot] => ref _chunks[slot >> ChunkBits][slot & (ChunkSize - 1)];
 
     /// <summary>Allocates a slot with a zeroed entry.</summary>

@@ -6,7 +6,6 @@ namespace Coordination.Server.Slabs;
 /// </summary>
 internal static class SlabHash
 {
-    /// <summary>The hash of a string.</summary>
     public static uint Of(ReadOnlySpan<char> text) => (uint)string.GetHashCode(text, StringComparison.Ordinal);
 
     /// <summary>The hash of a number and a text, such as a parent's slot and a child's name.</summary>
@@ -15,7 +14,6 @@ internal static class SlabHash
     /// <summary>The hash of a number and a text whose own hash is already known.</summary>
     public static uint Combine(int number, uint textHash) => Mix(textHash ^ ((uint)number * 0x9E3779B1));
 
-    /// <summary>The hash of two integers.</summary>
     public static uint Of(int left, int right) => Mix(((uint)left * 0x9E3779B1) ^ ((uint)right * 0x85EBCA77));
 
     /// <summary>Mixes the bits so that each input bit affects all output bits. Distinct inputs give distinct results.</summary>

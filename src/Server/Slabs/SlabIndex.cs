@@ -21,7 +21,6 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
     /// <summary>The first entry in a hash's bucket, or 0. The rest follow through <see cref="IHashedEntry.NextInBucket"/>.</summary>
     public int First(uint hash) => _count == 0 ? 0 : Bucket(BucketOf(hash));
 
-    /// <summary>Adds an entry.</summary>
     public void Add(int slot)
     {
         if (_chunks.Length == 0)

@@ -12,7 +12,7 @@ internal sealed class AclTable
     /// <summary>The id of <see cref="OpenList"/>.</summary>
     public const long OpenId = -1;
 
-    /// <summary>world:anyone with all permissions.</summary>
+    /// <summary>The open ACL: <c>world:anyone</c> with all permissions.</summary>
     public static readonly Acl[] OpenList = [new(Permissions.All, "world", "anyone")];
 
     // A znode in a damaged or fuzzy snapshot can refer to an unknown id. Deny all access until a replayed transaction sets its ACL again,

@@ -54,7 +54,6 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     public ReadOnlySpan<byte> NameOf(in ZnodeContent content) =>
         _blocks[content.Block].Bytes.AsSpan(content.Offset + HeaderSize, content.NameSize);
 
-    /// <summary>The data.</summary>
     public ZnodeData DataOf(in ZnodeContent content) => content.HasNoData
         ? default
         : new ZnodeData(_blocks[content.Block].Bytes, content.Offset + HeaderSize + content.NameSize, content.DataSize);

@@ -73,7 +73,6 @@ internal sealed class DataTree
     /// <summary>Finds a znode. As in Apache, both "/" and the empty string refer to the root.</summary>
     public Znode? Find(ReadOnlySpan<char> path) => Look(_store.Find(path));
 
-    /// <summary>Finds a child by its name.</summary>
     public Znode? FindChild(Znode parent, ReadOnlySpan<char> name) => Look(_store.FindChild(parent.Slot, name));
 
     /// <summary>Creates a znode.</summary>
@@ -133,7 +132,6 @@ internal sealed class DataTree
         return true;
     }
 
-    /// <summary>Replaces the data.</summary>
     public Znode? SetData(string path, byte[]? data, int version, Zxid zxid, long time)
     {
         int slot = _store.Find(path);
@@ -158,7 +156,6 @@ internal sealed class DataTree
         AfterChange(znode.Slot, znode.Stat);
     }
 
-    /// <summary>Replaces the ACL.</summary>
     public Znode? SetAcl(string path, Acl[] acl, int version)
     {
         int slot = _store.Find(path);
@@ -256,7 +253,6 @@ internal sealed class DataTree
     /// </summary>
     public long Visited { get; private set; }
 
-    /// <summary>Number of descendants of a znode.</summary>
     public int CountDescendants(Znode top)
     {
         if (top.IsRoot)
@@ -310,7 +306,6 @@ internal sealed class DataTree
         _store.Prefetch(hashes);
     }
 
-    /// <summary>Whether a snapshot is being written.</summary>
     public bool HasSnapshot => _snapshot is not null;
 
     /// <summary>

@@ -11,7 +11,7 @@ internal struct PersistedStat
     public long Mtime;
     public long Pzxid;
 
-    /// <summary>0, a session, or one of the markers of <see cref="ZnodeOwner"/>.</summary>
+    /// <summary>The owning session's id, a marker from <see cref="ZnodeOwner"/>, or 0 for a persistent znode.</summary>
     public long EphemeralOwner;
     public int Version;
 
@@ -48,7 +48,7 @@ internal struct PersistedStat
         Pzxid = zxid.Value;
     }
 
-    /// <summary>A child was deleted.</summary>
+    /// <summary>Records the deletion of a child.</summary>
     public void ChildDeleted(Zxid zxid)
     {
         if (zxid.Value > Pzxid)

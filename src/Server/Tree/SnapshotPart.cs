@@ -23,7 +23,6 @@ internal sealed class SnapshotPart
     private int _pathsEnd;
     private int _dataEnd;
 
-    /// <summary>Number of znodes.</summary>
     public int Count { get; private set; }
 
     /// <summary>Whether the part must be cleared before more znodes are added.</summary>
@@ -32,10 +31,8 @@ internal sealed class SnapshotPart
     /// <summary>The znodes, in file order.</summary>
     public ReadOnlySpan<SnapshotZnode> Znodes => _znodes.AsSpan(0, Count);
 
-    /// <summary>The full path of a znode.</summary>
     public ReadOnlySpan<char> PathOf(in SnapshotZnode znode) => _paths.AsSpan(znode.PathStart, znode.PathLength);
 
-    /// <summary>The data of a znode.</summary>
     public ReadOnlySpan<byte> DataOf(in SnapshotZnode znode) => _data.AsSpan(znode.DataStart, znode.DataLength);
 
     /// <summary>Returns a buffer of at least this length for the next path. <see cref="Add"/> commits it.</summary>

@@ -2,8 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>A session as snapshots hold it.</summary>
-/// <param name="TimeoutMilliseconds">The timeout it was created with.</param>
+/// <summary>A session as stored in a snapshot, with its initial timeout.</summary>
 internal readonly record struct PersistedSession(long Id, int TimeoutMilliseconds);
 
 /// <summary>

@@ -31,22 +31,18 @@ internal readonly record struct Znode
     /// <summary>The last element of the path in UTF-8; empty for the root.</summary>
     public ReadOnlySpan<byte> Name => _store.NameOf(Slot);
 
-    /// <summary>The data.</summary>
     public ZnodeData Data => _store.DataOf(Slot);
 
     /// <summary>Key into <see cref="AclTable"/>.</summary>
     public long AclId => Record.AclId;
 
-    /// <summary>The stored stat.</summary>
     public PersistedStat Stat => _store.StatOf(Slot);
 
     /// <summary>The znode's contribution to the tree digest.</summary>
     public uint Digest => Record.Digest;
 
-    /// <summary>Number of children.</summary>
     public int ChildCount => _store.ChildCountOf(Slot);
 
-    /// <summary>Whether it is the root.</summary>
     public bool IsRoot => Slot == _store.Root;
 
     /// <summary>The parent, or null for the root.</summary>

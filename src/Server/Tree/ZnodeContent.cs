@@ -7,10 +7,8 @@ namespace Coordination.Server.Tree;
 /// <param name="Name">The size of the name in bytes, or its bitwise complement if the data is null.</param>
 internal readonly record struct ZnodeContent(int Block, int Offset, int Size, int Name)
 {
-    /// <summary>Bytes of the name.</summary>
     public int NameSize => Name < 0 ? ~Name : Name;
 
-    /// <summary>Bytes of the data.</summary>
     public int DataSize => Size - NameSize;
 
     /// <summary>Whether the data is null, which differs from empty data.</summary>

@@ -9,13 +9,10 @@ internal readonly struct ZnodeData(byte[]? bytes, int start, int length)
     /// <summary>Whether the data is null, which clients can distinguish from empty data.</summary>
     public bool IsNull => bytes is null;
 
-    /// <summary>Number of bytes.</summary>
     public int Length => length;
 
-    /// <summary>The bytes.</summary>
     public ReadOnlySpan<byte> Span => bytes.AsSpan(start, length);
 
-    /// <summary>Wraps a whole array.</summary>
     public static implicit operator ZnodeData(byte[]? bytes) => new(bytes, 0, bytes?.Length ?? 0);
 
     /// <summary>Writes the data as a buffer.</summary>

@@ -5,7 +5,6 @@ namespace Coordination.Server.Tree;
 /// <summary>A znode's state when a snapshot started, without its path. The data is shared, because the tree never overwrites it.</summary>
 internal readonly record struct ZnodeImage(ZnodeData Data, long AclId, PersistedStat Stat)
 {
-    /// <summary>Captures the current state of a znode.</summary>
     public static ZnodeImage Of(ZnodeStore store, int slot) => new(store.DataOf(slot), store[slot].AclId, store.StatOf(slot));
 
     /// <summary>Writes the data, ACL id and stat in snapshot order.</summary>

@@ -8,7 +8,6 @@ namespace Coordination.Server.Tree;
 /// </summary>
 internal struct ZnodeRecord : IHashedEntry
 {
-    /// <summary>Name and data.</summary>
     public ZnodeContent Content;
 
     /// <summary>Key into <see cref="AclTable"/>.</summary>

@@ -10,7 +10,6 @@ internal sealed class ZnodeSet(ZnodeStore store)
     private int _last;
     private int _cursor;
 
-    /// <summary>Number of znodes.</summary>
     public int Count { get; private set; }
 
     /// <summary>The oldest znode in the set, or null if it is empty.</summary>
@@ -56,15 +55,12 @@ internal sealed class ZnodeSet(ZnodeStore store)
     /// <summary>Enumerates the set, which must not change meanwhile.</summary>
     public Enumerator GetEnumerator() => new(store, _first);
 
-    /// <summary>Enumerates a set in insertion order.</summary>
     internal struct Enumerator(ZnodeStore store, int first)
     {
         private int _current;
 
-        /// <summary>The current znode.</summary>
         public readonly Znode Current => new(store, _current);
 
-        /// <summary>Advances to the next znode.</summary>
         public bool MoveNext()
         {
             _current = _current == 0 ? first : store.NextOwnedOf(_current);

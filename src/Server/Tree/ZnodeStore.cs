@@ -27,7 +27,6 @@ internal sealed class ZnodeStore
     /// <inheritdoc cref="SlabIndex{T}.Prefetch"/>
     public void Prefetch(Span<uint> hashes) => _names.Prefetch(hashes);
 
-    /// <summary>Number of znodes.</summary>
     public int Count => _znodes.Count;
 
     /// <summary>Bytes of all names and data, with their headers.</summary>
@@ -36,7 +35,6 @@ internal sealed class ZnodeStore
     /// <summary>The root's slot; 0 in an empty store.</summary>
     public int Root { get; private set; }
 
-    /// <summary>A znode by its slot.</summary>
     public ref ZnodeRecord this[int slot] => ref _znodes[slot];
 
     /// <summary>Returns the slot of a path, or 0 if it does not exist. Both "/" and the empty string refer to the root.</summary>
@@ -116,16 +114,13 @@ internal sealed class ZnodeStore
         _contents.Release(content);
     }
 
-    /// <summary>Replaces the data.</summary>
     public void SetData(int slot, byte[]? data) => _contents.Replace(slot, data, data is not null);
 
     /// <summary>The last element of the path; empty for the root.</summary>
     public ReadOnlySpan<byte> NameOf(int slot) => _contents.NameOf(_znodes[slot].Content);
 
-    /// <summary>The data.</summary>
     public ZnodeData DataOf(int slot) => _contents.DataOf(_znodes[slot].Content);
 
-    /// <summary>The stored stat.</summary>
     public PersistedStat StatOf(int slot)
     {
         ref ZnodeRecord znode = ref _znodes[slot];
@@ -194,7 +189,6 @@ internal sealed class ZnodeStore
     /// <summary>The youngest child; 0 for none.</summary>
     public int LastChildOf(int slot) => _znodes[slot].Details is var details and not 0 ? _details[details].LastChild : 0;
 
-    /// <summary>Number of children.</summary>
     public int ChildCountOf(int slot) => _znodes[slot].Details is var details and not 0 ? _details[details].ChildCount : 0;
 
     /// <summary>Returns the next znode in preorder, with siblings in creation order, or 0 after the last.</summary>
