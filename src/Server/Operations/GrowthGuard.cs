@@ -11,7 +11,7 @@ namespace Coordination.Server.Operations;
 /// <param name="limit">The limit for <see cref="DataTree.MemoryBytes"/>.</param>
 internal sealed class GrowthGuard(DataTree tree, long limit)
 {
-    /// <summary>The error of a rejected write. Clients know it from read-only mode and from the disk reserve.</summary>
+    /// <summary>The error of a rejected write. Read-only mode and the disk reserve use the same code.</summary>
     public const ErrorCode Refusal = ErrorCode.NotReadOnly;
 
     private readonly Queue<(Zxid Zxid, long Bytes)> _proposed = new();
@@ -22,7 +22,7 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     /// <summary>Called for each rejected write.</summary>
     public Action? Rejected { get; init; }
 
-    /// <summary>The space above the limit.</summary>
+    /// <summary>The memory that small ephemeral znodes and containers may use above the limit.</summary>
     public GrowthReserve Reserve { get; init; } = new(0);
 
     /// <summary>The net growth of the request that is being validated.</summary>
@@ -42,7 +42,7 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
         Reserve.Begin();
     }
 
-    /// <summary>Counts a new znode, if it fits.</summary>
+    /// <summary>Adds a new znode to the request's growth. Returns false if it does not fit.</summary>
     /// <param name="session">The caller's session if the znode is ephemeral or a container; otherwise null.</param>
     public bool TryCreate(string path, int dataLength, Acl[] acl, long? session)
     {
@@ -50,13 +50,15 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
         return TryChange(bytes, session is { } id && Reserve.TryRequest(id, path, bytes));
     }
 
-    /// <summary>Counts new data, if it fits.</summary>
+    /// <summary>Adds a data change to the request's growth. Returns false if it does not fit.</summary>
     public bool TrySetData(int oldLength, int newLength) => TryChange(newLength - oldLength);
 
-    /// <summary>Counts a new ACL, if it fits. The old one is not subtracted, because other znodes may share it.</summary>
+    /// <summary>
+    /// Adds a new ACL to the request's growth, if it fits. The old ACL is not subtracted, because other znodes may share it.
+    /// </summary>
     public bool TrySetAcl(Acl[] acl) => TryChange(tree.Acls.GrowthBy(acl));
 
-    /// <summary>Counts a deleted znode.</summary>
+    /// <summary>Subtracts a deleted znode from the request's growth.</summary>
     public void Delete(string path, int dataLength)
     {
         RequestBytes -= DataTree.MemoryOf(path, dataLength);
@@ -73,14 +75,14 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
         return Accepts(RequestBytes);
     }
 
-    /// <summary>Forgets the parts of a multi that failed.</summary>
+    /// <summary>Discards the growth of a failed multi.</summary>
     public void RollBackMulti()
     {
         (_inMulti, RequestBytes) = (false, 0);
         Reserve.RollBack();
     }
 
-    /// <summary>The tree now includes every transaction up to this zxid.</summary>
+    /// <summary>Stops counting the proposals up to this zxid, because the tree now includes them.</summary>
     public void Settle(Zxid zxid)
     {
         while (_proposed.TryPeek(out (Zxid Zxid, long Bytes) oldest) && oldest.Zxid <= zxid)

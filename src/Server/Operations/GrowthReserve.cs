@@ -1,10 +1,10 @@
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Lets small ephemeral znodes and containers exceed the tree's limit, so that locks, elections and registrations work in a full tree. A
-/// session gets only a share, because the application that filled the tree keeps trying, and would otherwise fill the reserve too.
+/// Lets small ephemeral znodes and containers exceed the tree's limit, so that locks, elections and registrations work in a full tree. Each
+/// session may use only a share of this reserve. Otherwise, the application that filled the tree would fill the reserve too.
 /// </summary>
-/// <remarks>Only the leader knows the shares, so they start again after an election. The total is checked against the tree's size.</remarks>
+/// <remarks>Only the leader tracks the shares, so an election resets them. The total is checked against the tree's size.</remarks>
 /// <param name="size">How far the tree may exceed its limit, in bytes.</param>
 internal sealed class GrowthReserve(long size)
 {
@@ -16,14 +16,15 @@ internal sealed class GrowthReserve(long size)
     private readonly Dictionary<string, (long Session, long Bytes)> _znodes = new(StringComparer.Ordinal);
     private readonly Dictionary<long, long> _used = [];
 
-    // The current request's creates and deletes, in order. A delete has no bytes. A multi can still fail, so they count only afterwards.
+    // <summary>The current request's creates and deletes (0 bytes), in order. They are charged only after the request, because a multi can
+    // still fail.</summary>
     private readonly List<(string Path, long Bytes)> _changes = [];
     private long _session;
     private long _requested;
     private bool _isDisqualified;
     private bool _isGranted;
 
-    /// <summary>Starts a request, and records what the previous one took and released.</summary>
+    /// <summary>Starts a request, and applies the previous request's changes to the sessions' shares.</summary>
     public void Begin()
     {
         foreach ((string path, long bytes) in _changes)
@@ -37,7 +38,7 @@ internal sealed class GrowthReserve(long size)
         RollBack();
     }
 
-    /// <summary>Forgets the current request.</summary>
+    /// <summary>Discards the current request's changes.</summary>
     public void RollBack()
     {
         _changes.Clear();
@@ -47,7 +48,7 @@ internal sealed class GrowthReserve(long size)
     /// <summary>Notes that the request creates an ephemeral znode or a container. Returns false if it is too large for the reserve.</summary>
     public bool TryRequest(long session, string path, long bytes)
     {
-        // The whole path counts, because this class keeps it.
+        // Charge the full path too, because this class stores it.
         bytes += path.Length;
         if (bytes > MaxZnodeBytes)
             return false;
@@ -57,7 +58,7 @@ internal sealed class GrowthReserve(long size)
         return true;
     }
 
-    /// <summary>Notes that the request grows the tree in a way that the reserve is not for.</summary>
+    /// <summary>Bars the request from the reserve, because it adds something other than a small ephemeral znode or container.</summary>
     public void Disqualify() => _isDisqualified = true;
 
     /// <summary>Notes that the request deletes a znode.</summary>

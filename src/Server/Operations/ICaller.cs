@@ -6,7 +6,6 @@ namespace Coordination.Server.Operations;
 /// <summary>The sender of a request: a connection with its session and identities.</summary>
 internal interface ICaller
 {
-    /// <summary>The session id.</summary>
     long SessionId { get; }
 
     /// <summary>The connection's identities, including its IP address.</summary>

@@ -53,10 +53,8 @@ internal sealed class Identities
             Judge(identity);
     }
 
-    /// <summary>The server's access rules.</summary>
     public AccessRules Rules { get; }
 
-    /// <summary>The number of identities.</summary>
     public int Count => _list.Length;
 
     /// <summary>Whether the connection bypasses all ACLs.</summary>
@@ -81,7 +79,6 @@ internal sealed class Identities
     /// <summary>Converts the identities for forwarding to a leader.</summary>
     public AuthId[] ToAuthIds() => Array.ConvertAll(_list, static identity => new AuthId(identity.Scheme, identity.Id));
 
-    /// <summary>Whether the connection has an identity of the scheme.</summary>
     public bool HasScheme(string scheme)
     {
         // An ACL check can call this for every request, so it must not allocate a closure.
@@ -94,7 +91,6 @@ internal sealed class Identities
         return false;
     }
 
-    /// <summary>Whether the connection has the identity.</summary>
     public bool Contains(Identity wanted) => _set?.Contains(wanted) ?? Array.IndexOf(_list, wanted) >= 0;
 
     /// <summary>

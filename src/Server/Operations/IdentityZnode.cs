@@ -8,8 +8,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// The value of <c>/zookeeper</c>. It is an identity if it is the znode's first value, or if it names the transaction that wrote it. A value
-/// that a tool has copied over an identity is neither. Release 0.1.1 knows only the first form, and takes the second for no identity.
+/// Stores the ensemble's identity in the data of <c>/zookeeper</c>. The data counts as an identity only if it is the znode's first value or
+/// contains the zxid that wrote it, so data that a tool copied from another ensemble is ignored. Release 0.1.1 recognizes only the first
+/// form.
 /// </summary>
 internal static class IdentityZnode
 {
@@ -45,7 +46,10 @@ internal static class IdentityZnode
         return id == Guid.Empty ? default : new IdentityView(IsKnown: true, id, new Zxid(stat.Mzxid), treeAt);
     }
 
-    /// <summary>Whether a client may set the value. A standalone server allows it, as Apache does, unless an identity is involved.</summary>
+    /// <summary>
+    /// Whether a client may set the data of <c>/zookeeper</c>. Only a standalone server allows it, as Apache does, and not if the write
+    /// would create or overwrite an identity.
+    /// </summary>
     public static bool MaySet(in ZnodeView znode, ReadOnlySpan<byte> data, PendingChanges pending) =>
         pending.Ensemble is null && !znode.Data.Span.StartsWith(Prefix) && !data.StartsWith(Prefix);
 }

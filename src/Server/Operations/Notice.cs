@@ -1,6 +1,5 @@
 namespace Coordination.Server.Operations;
 
-/// <summary>The kinds of notices.</summary>
 internal enum NoticeKind
 {
     /// <summary>A write exceeds a quota.</summary>

@@ -17,7 +17,6 @@ internal static class PathText
         return length;
     }
 
-    /// <summary>Decodes into a string.</summary>
     public static string Of(ReadOnlySpan<byte> path)
     {
         if (Utf8.IsValid(path))

@@ -24,7 +24,6 @@ internal sealed class PendingChanges
     private readonly Dictionary<long, long> _ephemeralBytes = [];
     private readonly List<(long Owner, long Size)> _undoBytes = [];
 
-    /// <summary>Creates an empty set of pending changes.</summary>
     public PendingChanges(DataTree tree, QuotaTable quotas, WriteRules rules)
     {
         _tree = tree;
@@ -37,7 +36,6 @@ internal sealed class PendingChanges
         CountEphemerals();
     }
 
-    /// <summary>The settings for validating writes.</summary>
     public WriteRules Rules { get; }
 
     /// <summary>The ensemble that this server leads, or null for a standalone server.</summary>

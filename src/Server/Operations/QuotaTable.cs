@@ -63,7 +63,6 @@ internal sealed class QuotaTable
         set => _walked = value;
     }
 
-    /// <summary>Whether the tree has no quotas.</summary>
     public bool IsEmpty => _quotas.Count == 0;
 
     /// <summary>The path of the znode with the limits of a subtree.</summary>

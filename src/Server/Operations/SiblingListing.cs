@@ -4,7 +4,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>The server's side of <see cref="SiblingEvents"/>.</summary>
+/// <summary>Appends the listing of siblings to a watch event. See <see cref="SiblingEvents"/>.</summary>
 internal static class SiblingListing
 {
     /// <summary>The most children that are listed. With longer listings, the traffic of a queue would grow with the square of its length.</summary>

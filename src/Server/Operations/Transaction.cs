@@ -21,7 +21,6 @@ internal abstract class TransactionRecord
     /// <summary>The type code in the log.</summary>
     public abstract OpCode Type { get; }
 
-    /// <summary>Writes the fields.</summary>
     public abstract void Write(ref JuteWriter writer);
 }
 

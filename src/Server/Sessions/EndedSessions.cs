@@ -10,7 +10,6 @@ internal sealed class EndedSessions(long memoryMilliseconds)
     private readonly HashSet<long> _ids = [];
     private readonly Queue<(long Id, long Until)> _order = new();
 
-    /// <summary>The number of remembered sessions.</summary>
     public int Count => _ids.Count;
 
     /// <summary>Records that a session has ended.</summary>

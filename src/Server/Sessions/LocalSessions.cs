@@ -12,7 +12,6 @@ internal sealed class LocalSessions(int tickMilliseconds)
     private readonly SortedDictionary<long, Session> _sessions = [];
     private readonly SessionExpiry _expiry = new(tickMilliseconds);
 
-    /// <summary>The number of local sessions.</summary>
     public int Count => _sessions.Count;
 
     /// <summary>The earliest expiry time, or <see cref="long.MaxValue"/>.</summary>
@@ -30,7 +29,6 @@ internal sealed class LocalSessions(int tickMilliseconds)
         return session;
     }
 
-    /// <summary>Finds a session.</summary>
     public bool TryGet(long id, [NotNullWhen(true)] out Session? session) => _sessions.TryGetValue(id, out session);
 
     /// <summary>Restarts a session's timeout, unless it is upgrading or closing.</summary>

@@ -1,16 +1,16 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// After a restore, no session opens until every earlier one would have timed out, because a client that is unaware of the restore relies
-/// on its locks for that long. The restored state records this wait as a session without a client. It is therefore stored and replicated
-/// like any session, every new leader times it from the start, and its expiry ends the wait on all members.
+/// After a restore, no session opens until every earlier session would have timed out, because a client that is unaware of the restore
+/// relies on its locks for that long. The restored state records this wait as a session without a client, which is stored and replicated
+/// like any other. Each new leader restarts its timeout, and its expiry ends the wait on all members.
 /// </summary>
 internal static class RestoreHold
 {
     /// <summary>No server assigns this id, because real ids contain a timestamp.</summary>
     public const long SessionId = 1;
 
-    /// <summary>The shortest wait. No token may be issued before the second of the new epoch has begun.</summary>
+    /// <summary>The shortest wait. A restore's epoch is a time in seconds, and no fencing token may be issued before that second.</summary>
     public const int MinMilliseconds = 1000;
 
     /// <summary>Returns the session that represents the wait, or null if sessions may open.</summary>

@@ -10,7 +10,6 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>The value of <see cref="Owner"/> when the owning server is unknown.</summary>
     public const long Nobody = long.MinValue;
 
-    /// <summary>The id.</summary>
     public long Id { get; } = id;
 
     /// <summary>The timeout in the createSession transaction, which snapshots store.</summary>
@@ -22,13 +21,16 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>Whether the closeSession transaction is in flight. The session's requests are dropped from then on.</summary>
     public bool IsClosing { get; set; }
 
-    /// <summary>On the leader, the server that the client uses: the one that opened or last resumed the session.</summary>
+    /// <summary>On the leader, the id of the server that opened or last resumed the session.</summary>
     public long Owner { get; set; } = Nobody;
 
     /// <summary>On the leader, the transaction that moved the session to its owner, or zero if none did under this leader.</summary>
     public Zxid MovedAt { get; set; }
 
-    /// <summary>Whether the leader has the timeout from the client's current server, and ignores stale ones in ping responses.</summary>
+    /// <summary>
+    /// Whether the leader received the timeout from the client's current server. It then ignores timeouts in ping responses, which may be
+    /// stale.
+    /// </summary>
     public bool IsTimed { get; set; }
 
     /// <summary>Whether the session exists only on this server. See <see cref="LocalSessions"/>.</summary>

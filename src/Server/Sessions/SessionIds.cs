@@ -24,7 +24,6 @@ internal sealed class SessionIds
     public static long First(byte serverId, long milliseconds) =>
         unchecked(((long)serverId << 56) | (long)((ulong)(milliseconds << 24) >> 8));
 
-    /// <summary>The next id.</summary>
     public long Next() => unchecked(_next++);
 
     /// <summary>Advances the sequence past an id that is in use, in case the clock was set back between two starts.</summary>

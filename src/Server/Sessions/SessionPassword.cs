@@ -16,7 +16,6 @@ internal static class SessionPassword
     private const long Multiplier = 0x5DEECE66DL;
     private const long Mask = (1L << 48) - 1;
 
-    /// <summary>Computes the password.</summary>
     public static byte[] For(long sessionId)
     {
         var password = new byte[Size];

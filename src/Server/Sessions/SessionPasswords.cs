@@ -10,8 +10,8 @@ namespace Coordination.Server.Sessions;
 internal sealed class SessionPasswords
 {
     /// <summary>
-    /// The Unix time of <see cref="KeyedFrom"/> on a server that has always had the secret: the start of 2020. Coordination puts the wall
-    /// clock into its ids, so none is older. Apache puts the machine's uptime there, so its sessions still count as older.
+    /// The Unix time in <see cref="KeyedFrom"/> on a server that has always had the secret: the start of 2020. Coordination's session ids
+    /// contain the wall clock, so all are newer. Apache's ids contain the machine's uptime, so they count as older.
     /// </summary>
     public const long AlwaysKeyedMilliseconds = 1_577_836_800_000;
 
@@ -38,7 +38,7 @@ internal sealed class SessionPasswords
     {
     }
 
-    /// <summary>The first session opened under the secret; every later one must have a higher id. 0 without a secret.</summary>
+    /// <summary>The id of the first session opened with the secret, or 0 without a secret. Later sessions must have higher ids.</summary>
     public long KeyedFrom { get; }
 
     /// <summary>Whether other servers open sessions with the same secret.</summary>
@@ -47,7 +47,6 @@ internal sealed class SessionPasswords
     /// <summary>Whether the passwords of new sessions depend on a secret.</summary>
     public bool AreKeyed => _secret is not null;
 
-    /// <summary>The password of a session.</summary>
     public byte[] For(long sessionId)
     {
         if (_secret is null)

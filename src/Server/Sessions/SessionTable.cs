@@ -7,13 +7,11 @@ internal sealed class SessionTable
 {
     private readonly Dictionary<long, Session> _sessions = [];
 
-    /// <summary>Number of sessions.</summary>
     public int Count => _sessions.Count;
 
-    /// <summary>Finds a session.</summary>
     public bool TryGet(long id, [NotNullWhen(true)] out Session? session) => _sessions.TryGetValue(id, out session);
 
-    /// <summary>Opens a session, or returns it if it is already open.</summary>
+    /// <summary>Opens a session, or returns the existing one with this id.</summary>
     public Session Open(long id, int timeoutMilliseconds)
     {
         if (!_sessions.TryGetValue(id, out Session? session))

@@ -16,7 +16,6 @@ internal sealed class TouchedSessions
     private readonly HashSet<long> _unknown = [];
     private long _round = 1;
 
-    /// <summary>The number of listed sessions.</summary>
     public int Count => _touched.Count;
 
     /// <summary>Records activity of a session.</summary>
@@ -30,8 +29,8 @@ internal sealed class TouchedSessions
     }
 
     /// <summary>
-    /// Records activity that an observer reported for a session whose opening this server has not applied, though the leader may have. The
-    /// limit exceeds the number of sessions that can open in that time. A dropped session is reported again when it is next active.
+    /// Records activity that an observer reported for a session that this server has not applied yet. The number of such sessions is
+    /// limited. A dropped report is harmless, because the session is reported again when it is next active.
     /// </summary>
     public void AddUnknown(SessionTouch touch)
     {

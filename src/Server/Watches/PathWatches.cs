@@ -19,7 +19,6 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     /// <summary>The number of path and connection pairs.</summary>
     public int Count => _entries.Count;
 
-    /// <summary>The number of watched paths.</summary>
     public int PathCount => _paths.Count;
 
     /// <summary>Adds a mode to a connection's watch on a path.</summary>
@@ -56,7 +55,6 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         return true;
     }
 
-    /// <summary>Removes all watches of a connection.</summary>
     public void RemoveAll(Watcher watcher)
     {
         while (HoldingsOf(watcher).First is var entry and not 0)

@@ -10,13 +10,11 @@ internal sealed class WatchEntries
 
     public WatchEntries() => _index = new SlabIndex<WatchEntry>(_entries);
 
-    /// <summary>Number of pairs.</summary>
     public int Count => _entries.Count;
 
     /// <summary>The exclusive upper bound of the slots.</summary>
     public int End => _entries.End;
 
-    /// <summary>An entry by its slot.</summary>
     public ref WatchEntry this[int slot] => ref _entries[slot];
 
     /// <summary>Returns the slot of a watcher's entry for a path, or 0 if there is none.</summary>
@@ -52,7 +50,6 @@ internal sealed class WatchEntries
         return slot;
     }
 
-    /// <summary>Removes a pair.</summary>
     public void Remove(int slot, ref WatchedPath ends, ref WatcherHoldings holdings)
     {
         WatchEntry entry = _entries[slot];

@@ -27,7 +27,6 @@ internal struct WatchEntry : IHashedEntry
         set => _watcherAndModes = (value << ModeBits) | (int)Modes;
     }
 
-    /// <summary>The watch modes.</summary>
     public WatchModes Modes
     {
         readonly get => (WatchModes)(_watcherAndModes & ((1 << ModeBits) - 1));
@@ -51,7 +50,6 @@ internal struct WatchEntry : IHashedEntry
 /// <summary>A watched path. The znode need not exist.</summary>
 internal struct WatchedPath : IHashedEntry
 {
-    /// <summary>The path.</summary>
     public byte[] Text;
 
     /// <summary>The oldest watch.</summary>

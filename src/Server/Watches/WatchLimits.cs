@@ -5,12 +5,11 @@ namespace Coordination.Server.Watches;
 /// <param name="Total">The limit for all connections together.</param>
 internal readonly record struct WatchLimits(int PerWatcher, int Total)
 {
-    /// <summary>No limits.</summary>
     public static WatchLimits None => new(int.MaxValue, int.MaxValue);
 
     /// <summary>
-    /// Each time a path's length reaches a multiple of this value, its watch counts as one more. A plain count would not limit memory,
-    /// because a path can be a megabyte long.
+    /// A watch counts as one more watch for every this many bytes of its path. A plain count would not limit memory, because a path can be
+    /// a megabyte long.
     /// </summary>
     private const int BytesPerWatch = 256;
 

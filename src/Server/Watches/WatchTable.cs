@@ -31,7 +31,6 @@ internal sealed class WatchTable
     /// <summary>Pairs in the data table, which Apache's <c>wchs</c> command counts.</summary>
     public int DataCount => _data.Count;
 
-    /// <summary>Paths in the data table.</summary>
     public int DataPathCount => _data.PathCount;
 
     /// <summary>The exclusive upper bound of the path slots in the data table. It can change between calls.</summary>

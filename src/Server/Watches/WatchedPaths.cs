@@ -11,16 +11,13 @@ internal sealed class WatchedPaths
 
     public WatchedPaths() => _index = new SlabIndex<WatchedPath>(_paths);
 
-    /// <summary>Number of paths.</summary>
     public int Count => _paths.Count;
 
     /// <summary>The exclusive upper bound of the slots.</summary>
     public int End => _paths.End;
 
-    /// <summary>A path by its slot.</summary>
     public ref WatchedPath this[int slot] => ref _paths[slot];
 
-    /// <summary>The text of a path.</summary>
     public string TextOf(int slot) => Encoding.UTF8.GetString(_paths[slot].Text);
 
     /// <summary>Returns the slot of a path, or 0 if it is not watched.</summary>

@@ -38,7 +38,6 @@ internal abstract class Watcher
 /// <summary>The watches of one watcher in one table.</summary>
 internal struct WatcherHoldings
 {
-    /// <summary>Number of paths.</summary>
     public int Count;
 
     /// <summary>The newest entry; 0 for none.</summary>

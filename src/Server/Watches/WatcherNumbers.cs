@@ -9,7 +9,6 @@ internal sealed class WatcherNumbers
     /// <summary>The highest number that fits in a watch entry.</summary>
     private const int Max = (1 << 28) - 1;
 
-    /// <summary>The watcher with this number.</summary>
     public Watcher this[int number] => _watchers[number]!;
 
     /// <summary>Assigns a number to a watcher that has none.</summary>
