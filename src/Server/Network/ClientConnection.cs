@@ -26,7 +26,6 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The subject of the peer's verified certificate in RFC 2253 form, or null if it presented none.</summary>
     public virtual string? CertificateSubject => null;
 
-    /// <summary>Whether the connection uses TLS.</summary>
     public virtual bool IsSecure => false;
 
     /// <summary>The event loop's state for this connection.</summary>
@@ -53,7 +52,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The bytes that were read and not taken. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
-    /// <summary>A hint: once <see cref="Received"/> is this long, <see cref="Read"/> adds few more bytes.</summary>
+    /// <summary>A soft limit: once <see cref="Received"/> is this long, <see cref="Read"/> adds only a few more bytes.</summary>
     public int ReadTarget { get; set; } = int.MaxValue;
 
     /// <summary>The bytes that <see cref="KeepUnsent"/> stored and that are not sent yet.</summary>
@@ -74,7 +73,9 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     {
     }
 
-    /// <summary>Closes gracefully: sent bytes are delivered even if the peer is still sending. Not while <see cref="IsSending"/>.</summary>
+    /// <summary>
+    /// Closes gracefully: sent bytes are delivered even if the peer is still sending. Do not call it while <see cref="IsSending"/>.
+    /// </summary>
     public abstract void Close();
 
     /// <summary>A cheaper <see cref="Close"/> for a peer that sends nothing more.</summary>

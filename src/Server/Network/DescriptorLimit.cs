@@ -14,12 +14,12 @@ internal static partial class DescriptorLimit
     private const int OpenFiles = 7;
 
     /// <summary>
-    /// The 64 of <see cref="DescriptorReserve"/>, plus 128 for data files and the runtime, which alone keeps about 100 open.
+    /// The 64 descriptors of <see cref="DescriptorReserve"/>, plus 128 for data files and the runtime, which keeps about 100 open.
     /// </summary>
     private const int LeastReserve = 192;
     private const int LargestReserve = 1024;
 
-    /// <summary>For the HTTP ports' connections, and for Kestrel's assemblies when the server is not compiled ahead of time.</summary>
+    /// <summary>Descriptors for HTTP connections, and for Kestrel's assemblies when the server is not compiled ahead of time.</summary>
     private const int HttpReserve = 192;
 
     /// <summary>Raises the soft descriptor limit to the hard limit, and returns the number of connections that it allows.</summary>

@@ -5,7 +5,6 @@ namespace Coordination.Server.Network;
 /// <summary>The notifications of a transport. They arrive on any thread, including the event loop, and must not block.</summary>
 internal interface IConnectionEvents
 {
-    /// <summary>A connection was accepted.</summary>
     void Accepted(ClientConnection connection);
 
     /// <summary>A pending read has data, has reached the end or has failed.</summary>

@@ -29,7 +29,6 @@ internal sealed class ReservedPort : IDisposable
         Port = ((IPEndPoint)_socket.LocalEndPoint!).Port;
     }
 
-    /// <summary>The port number.</summary>
     public int Port { get; }
 
     /// <summary>

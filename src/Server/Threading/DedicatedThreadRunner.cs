@@ -78,7 +78,7 @@ internal sealed class DedicatedThreadRunner(MonotonicClock clock) : ILoopRunner
                 _dueAt = long.MaxValue;
             }
 
-            // Posts an input, which calls Wake.
+            // The callback posts an input, which calls Wake.
             _timeElapsed!();
         }
     }

@@ -6,7 +6,6 @@ namespace Coordination.Server.Threading;
 /// <param name="isGiven">Whether a test advances the time manually.</param>
 internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
 {
-    /// <summary>Real time.</summary>
     public static readonly MonotonicClock Real = new(TimeProvider.System);
 
     private readonly long _ticksPerMillisecond = Math.Max(1, time.TimestampFrequency / 1000);

@@ -207,7 +207,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private void Opened(long server, ElectionConnection connection)
     {
-        // A callback request ends here. Closing with unread TLS records would reset the connection, and the peer could lose the greeting.
+        // A connection that only requests a callback is closed here. Closing it with unread TLS records would reset it, and the peer could
+        // lose the greeting.
         bool lingers = server > options.MyId && connection.Stream.IsEncrypted;
         Apply(static (links, it) => links.Opened(it.server, it.number), (server, number: lingers ? NoConnection : connection.Number));
         if (lingers)
@@ -334,7 +335,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private void Use(long server, ElectionConnection connection)
     {
-        // Set before the check, so that either CutBlocked finds this connection or the check sees the block.
+        // Set the server id before the check, so that either CutBlocked finds this connection or the check sees the block.
         connection.Server = server;
         if (options.Gate.Blocks(server))
             Release(connection);
@@ -383,7 +384,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
         catch (Exception e) when (IsOrdinary(e))
         {
-            // The reader then fails and reports the loss.
+            // Closing the connection makes its reader task fail and report the loss.
             Release(connection);
         }
     }

@@ -1,9 +1,7 @@
 namespace Coordination.Server.Network.Ensemble;
 
-/// <summary>The settings of election connections.</summary>
 internal sealed record ElectionTransportOptions
 {
-    /// <summary>This server's id.</summary>
     public required long MyId { get; init; }
 
     /// <summary>The time limit for connecting to one address (<c>cnxTimeout</c>).</summary>

@@ -40,7 +40,6 @@ internal sealed class LeaderDialer
 
     private bool HasTime => _options.Time.GetElapsedTime(_start) < _options.ConnectLimit;
 
-    /// <summary>Ends the attempt.</summary>
     public void Cancel()
     {
         lock (_gate)
@@ -106,7 +105,7 @@ internal sealed class LeaderDialer
         }
     }
 
-    /// <returns>False if the attempt is over.</returns>
+    /// <returns>False if the attempt was canceled or its time limit has passed.</returns>
     private bool Pause()
     {
         lock (_gate)
@@ -131,7 +130,9 @@ internal sealed class LeaderDialer
         }
     }
 
-    /// <summary>Uses no asynchronous call, which would register the socket with the runtime's own event loop for good.</summary>
+    /// <summary>
+    /// Connects without asynchronous calls, which would permanently register the socket with the runtime's own event loop.
+    /// </summary>
     private Socket? TryConnect(IPEndPoint remote)
     {
         Socket? socket = null;

@@ -70,7 +70,7 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
                 return count == TcpSocket.WouldBlock;
         }
 
-        // A peer that sends this much after the close is not going to stop.
+        // Stop draining a peer that still sends this much after the close.
         return false;
     }
 

@@ -17,12 +17,15 @@ internal sealed class PolledConnection(
     private bool _isClosed;
 
     /// <summary>
-    /// The last read did not fill its buffer and epoll has reported nothing since, so another read would find nothing. Skipping it
-    /// saves half of all receive calls. False at first, so that a handshake that has already arrived shares this iteration's fsync.
+    /// Whether the socket is known to be empty: the last read did not fill its buffer, and epoll has reported nothing since. Skipping the
+    /// read then saves half of all receive calls. False at first, so that a handshake that has already arrived shares the current
+    /// iteration's fsync.
     /// </summary>
     private bool _isDrained;
 
-    /// <summary>Epoll may report the end together with bytes. After that, only an empty read shows that the socket is drained.</summary>
+    /// <summary>
+    /// Whether epoll has reported a hang-up, possibly together with bytes. Only an empty read then shows that the socket is drained.
+    /// </summary>
     private bool _mayHaveEnded;
 
     /// <inheritdoc/>
@@ -36,7 +39,6 @@ internal sealed class PolledConnection(
     /// <inheritdoc/>
     public override void ExpectBytes() => _isDrained = false;
 
-    /// <summary>Handles an epoll event.</summary>
     public void Ready(uint what)
     {
         if (IsSending && (what & (Epoll.Out | Epoll.Broken)) != 0)

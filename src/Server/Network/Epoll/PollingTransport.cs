@@ -159,7 +159,10 @@ internal sealed class PollingTransport : ITransport
         return null;
     }
 
-    /// <summary>New connections wait in the accept queue. Epoll would report the listener as ready continuously.</summary>
+    /// <summary>
+    /// Stops watching the listener for a while, because epoll would report it as ready continuously. New connections wait in the accept
+    /// queue.
+    /// </summary>
     private void PauseAccepting(int listening, DescriptorReserve? reserve)
     {
         _events.OutOfDescriptors();

@@ -15,7 +15,6 @@ internal sealed class SpinPolicy(long duration)
 
     private int _score;
 
-    /// <summary>How long to spin.</summary>
     public long Duration => duration;
 
     /// <summary>Whether the next wait should start with a spin.</summary>

@@ -20,7 +20,7 @@ internal sealed class PeerSecurity : IPeerSecurity
     /// <summary>A learner's first packet has its type, zxid and data length, and then its server id.</summary>
     private const int LearnerIdOffset = 16;
 
-    /// <summary>How long an election connection may be silent after its greeting before optional SASL is assumed not to come.</summary>
+    /// <summary>How long to wait for optional SASL after the greeting of an election connection.</summary>
     private static readonly TimeSpan OptionalSaslWait = TimeSpan.FromSeconds(2);
 
     private readonly PeerTls? _tls;
@@ -42,7 +42,7 @@ internal sealed class PeerSecurity : IPeerSecurity
     /// <exception cref="ServerConfigurationException">They are missing or cannot be used.</exception>
     public static PeerSecurity Create(CoordinationServerOptions options, ServerLog log, TimeProvider time)
     {
-        // Validation may have run before a stored member list made this server a member.
+        // Validate again, because the first validation may have run before a stored member list made this server a member.
         ConfigurationReport report = new("", []);
         QuorumSecuritySettings.Check(options, report, isMember: true);
         report.ThrowIfRefused();
@@ -158,7 +158,10 @@ internal sealed class PeerSecurity : IPeerSecurity
     private static string Describe(bool isAccepted, bool isUsed, bool isRequired) =>
         !isAccepted ? "off" : !isUsed ? "accepted but not used" : isRequired ? "required" : "used but not required";
 
-    /// <summary>A peer that authenticates does so right after its greeting. Any other may stay silent until it receives a vote.</summary>
+    /// <summary>
+    /// Whether the peer sends data soon after its greeting, as a peer with SASL does. Other peers may stay silent until they receive a
+    /// vote.
+    /// </summary>
     private static async Task<bool> SendsSoonAsync(PeerStream stream, CancellationToken cancellationToken)
     {
         using TimeLimit wait = new(OptionalSaslWait, TimeProvider.System, cancellationToken);
@@ -168,7 +171,7 @@ internal sealed class PeerSecurity : IPeerSecurity
         }
         catch (OperationCanceledException)
         {
-            // This includes a handshake timeout that is shorter than the wait: the peer has done all that is required of it.
+            // The peer stayed silent, which is allowed. This also covers a handshake timeout that is shorter than the wait.
             return false;
         }
     }
@@ -182,7 +185,7 @@ internal sealed class PeerSecurity : IPeerSecurity
             throw new IOException(failure.Message, failure);
     }
 
-    /// <summary>Only a plaintext connection during port unification has no certificate while binding is on.</summary>
+    /// <summary>If ids are bound to certificates, only a plaintext connection under port unification can lack a certificate.</summary>
     private void CheckServerId(PeerStream stream, long server)
     {
         if (stream.Certificate is { } certificate && _tls?.CheckServerId(certificate, server) is { } rejection)

@@ -7,7 +7,7 @@ namespace Coordination.Server.Network;
 /// <summary>The graceful close of the <see cref="StreamTransport"/>. <see cref="LingeringClose"/> explains why it is needed.</summary>
 internal static class StreamLinger
 {
-    /// <summary>A peer that sends this much after the close is not going to stop.</summary>
+    /// <summary>The number of discarded bytes after which the socket is closed without waiting for the peer.</summary>
     private const int MaxDiscarded = 16 << 20;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);

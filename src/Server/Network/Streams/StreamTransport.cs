@@ -96,7 +96,8 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
                 using TimeLimit limit = new(ProbeTimeout, time, _scope.Stopping);
                 StreamConnection connection = new(socket, secured, remote, events);
 
-                // As the first byte of a length prefix, a letter exceeds every limit, so this connection cannot open a session.
+                // A command starts with a letter. A frame that started with one would exceed every size limit, so this connection cannot
+                // open a session.
                 isProbe = await connection.PeekAsync(limit.Token) is >= 'a' and <= 'z';
                 if (isProbe)
                     await ServeAsync(connection, Announce);
@@ -138,7 +139,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     private static bool IsConnectionError(Exception e) =>
         e is IOException or SocketException or OperationCanceledException or InvalidOperationException or AuthenticationException;
 
-    /// <summary>The command is already in the receive buffer, so no further read would report it.</summary>
+    /// <summary>Raise Readable explicitly: the command is already in the receive buffer, so no further read would report it.</summary>
     private void Announce(ClientConnection probe)
     {
         events.Accepted(probe);

@@ -17,7 +17,6 @@ internal sealed class HandshakeSlots(int limit, TimeProvider time)
     /// <summary>The number of handshakes that were rejected or evicted.</summary>
     public long Exceeded => Interlocked.Read(ref _exceeded);
 
-    /// <summary>The number of slots in use.</summary>
     public int Count
     {
         get

@@ -20,7 +20,9 @@ internal sealed class TlsCertificates : IAsyncDisposable
     private TlsMaterial _current;
     private byte[] _seen = [];
 
-    /// <summary>The content of the files while it is not valid, but <see cref="Current"/> is.</summary>
+    /// <summary>
+    /// Loaded certificates that are outside their validity period, and so have not replaced the valid <see cref="Current"/> ones.
+    /// </summary>
     private TlsMaterial? _waiting;
 
     /// <summary>Loads the certificates.</summary>
@@ -35,7 +37,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
         _time = time;
         _calendar = calendar ?? TimeProvider.System;
 
-        // Taken before the load, so that a change between the two causes a reload instead of being missed.
+        // Take the fingerprint before loading, so that a change between the two steps causes a reload.
         if (options.ReloadCertificates)
             _seen = TryFingerprint(out _);
         _current = TlsMaterial.Load(options);
@@ -81,7 +83,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
             return;
         }
 
-        // An unusable state is remembered too, so that it is logged once and not every second.
+        // Remember the fingerprint of unusable files too, so that the error is logged once instead of every second.
         _seen = found;
         _waiting = null;
         if (error is not null)
@@ -102,7 +104,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
         }
     }
 
-    /// <returns>Why the certificates have to wait, or null if they are now in use.</returns>
+    /// <returns>Why the loaded certificates cannot be used yet, or null if they are now in use.</returns>
     private string? TryUse(TlsMaterial loaded)
     {
         DateTimeOffset now = _calendar.GetUtcNow();

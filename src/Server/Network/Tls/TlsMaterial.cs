@@ -26,10 +26,10 @@ internal sealed class TlsMaterial
         NotAfter = chain.Min(static one => new DateTimeOffset(one.NotAfter.ToUniversalTime()));
     }
 
-    /// <summary>When the server's certificate and all intermediate certificates that it sends are valid for the first time.</summary>
+    /// <summary>The time from which the server's certificate and all intermediate certificates that it sends are valid.</summary>
     public DateTimeOffset NotBefore { get; }
 
-    /// <summary>When the first of them expires.</summary>
+    /// <summary>The earliest expiry among the server's certificate and its intermediate certificates.</summary>
     public DateTimeOffset NotAfter { get; }
 
     /// <summary>Why peers reject the server's certificate at a given time, or null if it is within its validity period.</summary>
