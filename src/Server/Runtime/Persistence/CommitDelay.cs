@@ -5,12 +5,15 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Lets a busy lock change hands with one fsync instead of two. When the previous holder queues again, the next one is often about to
-/// release, so the create waits for the next write. If that write does not come soon, the delay is tried less and less often.
+/// Lets a contended lock change hands with one fsync instead of two. When the previous holder queues again, the next holder is often about
+/// to release, so the log delays the create to share an fsync with that release. If no write follows soon, the delay backs off
+/// exponentially.
 /// </summary>
 internal sealed class CommitDelay(MonotonicClock clock)
 {
-    /// <summary>When a delay expires, in milliseconds. The loop's timer counts whole ones, so the real time can differ by one.</summary>
+    /// <summary>
+    /// The maximum delay in milliseconds. The loop's timer has a resolution of 1 ms, so the actual delay can differ by that much.
+    /// </summary>
     public const int MaxDelay = 2;
 
     private const int MaxSkips = 1024;
@@ -26,10 +29,10 @@ internal sealed class CommitDelay(MonotonicClock clock)
     /// <summary>When the delayed entry must be written, in monotonic milliseconds, or <see cref="long.MaxValue"/>.</summary>
     public long DueAt { get; private set; } = long.MaxValue;
 
-    /// <summary>Turns a batch into the entries to write now: it takes the create out, or puts the delayed one back in front.</summary>
+    /// <summary>Removes a lock's create from the batch to delay it, or prepends the create that was delayed earlier.</summary>
     /// <param name="batch">The new entries, possibly none.</param>
-    /// <param name="joinsQueue">Whether the last of them queues for a lock that has just changed hands.</param>
-    /// <param name="mustWrite">Whether nothing may wait.</param>
+    /// <param name="joinsQueue">Whether the last entry queues for a lock that has just changed hands.</param>
+    /// <param name="mustWrite">Whether every entry must be written now.</param>
     public void Apply(LogBatch batch, bool joinsQueue, bool mustWrite)
     {
         if (_delayed is not null)

@@ -13,7 +13,7 @@ namespace Coordination.Server.Runtime.Persistence;
 /// <param name="log">Reports changes.</param>
 internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> post, Action<Action> runInBackground, ServerLog log)
 {
-    /// <summary>Fewer written bytes never trigger a check.</summary>
+    /// <summary>The minimum number of written bytes that triggers a check.</summary>
     private const long SmallestBudget = 64 << 10;
 
     private readonly Lock _gate = new();
@@ -30,8 +30,8 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     public bool HasRoomForSessions => _hasRoomForSessions;
 
     /// <summary>
-    /// Counts written bytes. At half of the free space, it requests a check. If all of it is used before that check has run, the writer
-    /// checks by itself, because a busy machine can delay the other thread until the disk is full.
+    /// Counts written bytes, and requests a background check once they reach half of the free space. If they use it all before that check
+    /// has run, the writing thread checks the disk itself, because a busy machine can delay the background thread until the disk is full.
     /// </summary>
     public void Wrote(long bytes)
     {
@@ -97,7 +97,7 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     /// <summary>Checks the disk, unless another thread is doing so.</summary>
     public void CheckNow()
     {
-        // A running check is recent enough, and the disk may block it for a long time.
+        // Do not wait for a running check: its result is recent enough, and a slow disk may block it for a long time.
         if (!_gate.TryEnter())
             return;
         try

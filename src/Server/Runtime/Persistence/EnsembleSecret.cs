@@ -99,7 +99,9 @@ internal static class EnsembleSecret
         disk.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
     }
 
-    /// <summary>The id is kept when the secret changes. A session with a keyed password must never accept Apache's guessable one.</summary>
+    /// <summary>
+    /// Keep the stored id when the secret changes, because a session with a keyed password must never accept Apache's guessable one.
+    /// </summary>
     private static long Since(string note, Func<long> firstSession)
     {
         if (File.Exists(note))

@@ -56,7 +56,10 @@ internal static class ExpectedData
         }
     }
 
-    /// <summary>Whether a server without data may start with an empty database. Only <see cref="Confirm"/> removes the permission.</summary>
+    /// <summary>
+    /// Whether a server without data may start with an empty database. Does not remove the <c>initialize</c> file: see
+    /// <see cref="Confirm"/>.
+    /// </summary>
     public static bool MayBeNew(IDisk disk, StorageOptions storage, CoordinationServerOptions options) =>
         options.CreateDatabase || disk.Exists(PermissionIn(storage.DataDirectory))
         || (storage.DataLogDirectory is { } logs && disk.Exists(PermissionIn(logs)));
@@ -69,7 +72,7 @@ internal static class ExpectedData
     {
         if (storage.DataLogDirectory is { } logs)
         {
-            // The lock file tells the next start that a missing log is normal, so its directory entry must be durable.
+            // The next start accepts a missing log only if the lock file exists, so the file's directory entry must be durable.
             disk.SyncDirectory(logs);
             SmallFile.Remove(disk, PermissionIn(logs));
         }
@@ -77,7 +80,9 @@ internal static class ExpectedData
         SmallFile.Remove(disk, PermissionIn(storage.DataDirectory));
     }
 
-    /// <summary>The advice for a member that has no data and no permission. An ensemble of such members would wait forever.</summary>
+    /// <summary>
+    /// The advice for a member that has neither data nor an <c>initialize</c> file. An ensemble of such members would wait forever.
+    /// </summary>
     public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
         ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
           + "every listed voter runs and has no data either. If the members with data are too few for a quorum, see 'Replace a member "

@@ -56,7 +56,10 @@ internal sealed class FilePurge(
             _thread?.Join();
     }
 
-    /// <summary>Starting a thread can block, so the loop does not do it. The purge itself is too long for the background thread.</summary>
+    /// <summary>
+    /// Runs on the background thread, because starting a thread can block the loop. The purge takes too long for the background thread, so
+    /// it gets its own.
+    /// </summary>
     private void StartThread(long? snapshot)
     {
         if (_thread is { IsAlive: true })

@@ -13,7 +13,7 @@ namespace Coordination.Server.Runtime.Persistence;
 /// </summary>
 internal sealed class LogPipeline : IDisposable
 {
-    /// <summary>While a typical fsync takes more <see cref="TimeSpan"/> ticks than this, none runs in place.</summary>
+    /// <summary>If the average fsync takes longer than this many <see cref="TimeSpan"/> ticks, the log thread runs all fsyncs.</summary>
     public const long SlowForInPlace = TimeSpan.TicksPerMillisecond * 2;
 
     /// <summary>Milliseconds between watchdog checks. The loop thread is replaced after one to two intervals.</summary>
@@ -41,7 +41,6 @@ internal sealed class LogPipeline : IDisposable
     private volatile InPlace _inPlace;
 
     /// <param name="post">Receives <see cref="LoopInputKind.LogPersisted"/> and faults.</param>
-    /// <param name="observer">Is told about each fsync.</param>
     /// <param name="replaceLoopThread">Starts another thread for the loop, and returns at once.</param>
     public LogPipeline(ILogStore storage, Action<LoopInput> post, SyncObserver observer, Action replaceLoopThread)
     {
@@ -65,7 +64,9 @@ internal sealed class LogPipeline : IDisposable
 
     private bool HasWaiting => _filling.Entries.Count > 0 || _waitingOrders.Count > 0;
 
-    /// <summary>Queues copies of the entries, and the orders to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.</summary>
+    /// <summary>
+    /// Queues copies of the entries, and the commands to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.
+    /// </summary>
     public void Submit(LogBatch batch, List<LogOrder>? orders = null)
     {
         lock (_gate)

@@ -60,8 +60,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     public int CurrentEpoch => Epochs.Current;
 
     /// <summary>
-    /// How long to delay accepting an epoch. It keeps the elections of a restored ensemble from outrunning the clock, from which the next
-    /// restore takes its epoch.
+    /// How long to delay accepting an epoch. The next restore derives its epoch from the clock, so the epochs of a restored ensemble must
+    /// not advance faster than the clock.
     /// </summary>
     public Func<int, TimeSpan>? WaitBeforeEpoch { get; set; }
 
@@ -143,7 +143,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <inheritdoc/>
     public void Record(in CommitRecord record) => _recorder.Post(record);
 
-    /// <summary>Writes the last record. Call it before the directory is released.</summary>
+    /// <summary>Writes the commit record for the last time. Call it before the directory is released.</summary>
     public void StopRecording() => _recorder.Dispose();
 
     /// <inheritdoc/>
@@ -239,13 +239,16 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         return new RecoveredMember(state, recent.Value, AcceptedEpoch, CurrentEpoch, figures);
     }
 
-    /// <summary>Whether the files hold everything that the record says was committed. Corrects a record that does not apply to them.</summary>
+    /// <summary>
+    /// Whether the files contain every transaction that the commit record lists as committed. Resets a record that belongs to another
+    /// history.
+    /// </summary>
     private bool FitsRecord(RecoveredState state)
     {
         IdentityView tree = EnsembleIdentity.Read(state.Tree, state.LastZxid);
         if (_record.Id != Guid.Empty && tree.IsKnown && tree.Id != _record.Id && (tree.Id != Guid.Empty || tree.TreeAt >= _record.Committed))
         {
-            // Another kind of server, or an operator, has replaced the history and left the record.
+            // Apache ZooKeeper or an operator has replaced the history, so the commit record is obsolete.
             Commits.Replace(_record = CommitRecord.None);
         }
 

@@ -13,7 +13,9 @@ internal static class OverwrittenIdentity
     /// <summary>Each step rebuilds a whole tree, which delays the start.</summary>
     private const int MaxSteps = 4;
 
-    /// <summary>Sets <see cref="RecoveredState.FormerIdentity"/> if the state needs it and the files have it.</summary>
+    /// <summary>
+    /// Sets <see cref="RecoveredState.FormerIdentity"/> if the identity was overwritten and the retained files still contain it.
+    /// </summary>
     public static void Find(IDisk disk, StorageOptions storage, RecoveredState state)
     {
         try
@@ -26,14 +28,17 @@ internal static class OverwrittenIdentity
         }
         catch (Exception e) when (e is BackupException or StorageException)
         {
-            // The files are purged or damaged. The start does not need them, and a leader without an identity logs that.
+            // The old files are purged or damaged. Startup does not need them, and a leader logs a missing identity itself.
         }
     }
 
     private static IdentityView IdentityOf(RecoveredState state) =>
         EnsembleIdentity.Read(state.Tree, state.LastZxid) is { IsKnown: true } tree ? tree : state.FormerIdentity;
 
-    /// <summary>Null after the first write, which overwrote no identity. An epoch's first transaction is replayed itself.</summary>
+    /// <summary>
+    /// The zxid just before the last write to the identity znode, or that write's own zxid if it starts an epoch. Null if the znode was
+    /// written at most once, because the first write overwrote no identity.
+    /// </summary>
     private static Zxid? BeforeLastWrite(RecoveredState state) =>
         state.Tree.Find(IdentityZnode.Path) is { Stat: { Version: > RestoredHistory.IdentityVersion } stat }
             ? new Zxid(new Zxid(stat.Mzxid).Counter > 1 ? stat.Mzxid - 1 : stat.Mzxid)

@@ -113,7 +113,8 @@ internal static class ReplicaRecovery
 
     private static long FirstSession(ReplicaOptions settings, RecoveredState state, CoordinationServerOptions options, ServerLog log)
     {
-        // This server has never seen a session without the secret. Its start time would expose those that other members opened before it.
+        // This server has no session that predates the secret, so all sessions count as keyed. With its start time as the boundary, it
+        // would accept Apache's guessable passwords for sessions that other members opened earlier.
         if (state.LastZxid.Value == 0 || RestoreHold.Find(state.Sessions) is not null)
             return SessionIds.First(settings.ServerId, SessionPasswords.AlwaysKeyedMilliseconds);
 

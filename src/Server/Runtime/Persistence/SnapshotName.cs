@@ -32,7 +32,7 @@ internal sealed class SnapshotName
         }
         catch (Exception e) when (e is CorruptLogException or JuteFormatException)
         {
-            // Recovery does not need the log before the snapshot, so damage there proves nothing.
+            // Ignore the damage, because recovery does not need the log before the snapshot.
             return;
         }
 

@@ -38,7 +38,7 @@ internal sealed class SnapshotPipeline(
     private Zxid? _last;
 
     /// <summary>
-    /// Whether the tree holds only committed transactions. What a member recovered from its disk can still be truncated until it has
+    /// Whether the tree holds only committed transactions. A member's recovered history can still be truncated until the member has
     /// synchronized with a leader.
     /// </summary>
     private bool _isCommitted = replica.Ensemble is null;
@@ -46,10 +46,10 @@ internal sealed class SnapshotPipeline(
     /// <summary>Whether a snapshot became due while the tree was not known to be committed.</summary>
     private bool _isPostponed;
 
-    /// <summary>The snapshot command that waits for the next snapshot to begin.</summary>
+    /// <summary>Completes a snapshot command whose snapshot has not begun yet.</summary>
     private TaskCompletionSource<Zxid>? _requested;
 
-    /// <summary>The snapshot command that waits for the current snapshot to complete.</summary>
+    /// <summary>Completes a snapshot command whose snapshot is being written.</summary>
     private TaskCompletionSource<Zxid>? _awaited;
 
     /// <summary>Writes a whole snapshot before the server starts. A new data directory needs one before its first transaction.</summary>
@@ -99,7 +99,7 @@ internal sealed class SnapshotPipeline(
     /// <summary>At the end of a member's iteration: prepares the snapshot that was postponed until a leader was established.</summary>
     public void CheckStatus()
     {
-        // A request can be waiting for the end of a snapshot that is being sent to a learner.
+        // A requested snapshot may have waited until a snapshot transfer to a learner ended.
         ServeRequest();
         if (_isCommitted || !replica.Status.IsEstablished)
             return;
@@ -150,7 +150,7 @@ internal sealed class SnapshotPipeline(
         if (_writer is null)
             return;
 
-        // A complete writer's thread touches nothing more, so the loop does not wait for it to end.
+        // A writer's thread uses no shared state after completion, so the loop does not wait for the thread to end.
         if (_writer.IsComplete)
         {
             _awaited?.SetResult(_last!.Value);
@@ -196,7 +196,8 @@ internal sealed class SnapshotPipeline(
     private long Size => replica.State.Tree.ApproximateDataSize + ((long)replica.State.Tree.Count * BytesBesideData);
 
     /// <summary>
-    /// The disk was full although it reported free space, as happens with a quota. Old files are purged, but no new snapshot is tried.
+    /// Handles a snapshot that ran out of space although the disk reported enough, as happens with a quota. Purges old files, but does not
+    /// retry the snapshot.
     /// </summary>
     private void GiveUp(SnapshotWriter writer)
     {

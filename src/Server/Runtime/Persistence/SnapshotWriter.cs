@@ -28,7 +28,9 @@ internal sealed class SnapshotWriter : IDisposable
     private volatile bool _isComplete;
     private volatile bool _isGivenUp;
 
-    /// <summary>Starts the thread, which waits for <see cref="Begin"/>. That can block, so the loop does not call this.</summary>
+    /// <summary>
+    /// Starts the writer thread, which waits for <see cref="Begin"/>. Starting a thread can block, so do not call this on the loop.
+    /// </summary>
     public SnapshotWriter(Action<LoopInput> post, ReplicaLoopDependencies dependencies, DiskReserveMonitor reserve)
     {
         _post = post;
@@ -71,7 +73,7 @@ internal sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>
-    /// On the loop, after <see cref="IsGivenUp"/>: releases what the tree keeps for the snapshot, without waiting for the thread.
+    /// On the loop, after <see cref="IsGivenUp"/>: releases the tree's saved znode images, without waiting for the thread.
     /// </summary>
     public void EndSnapshot() => _snapshot!.Abandon();
 
@@ -128,7 +130,7 @@ internal sealed class SnapshotWriter : IDisposable
             _dependencies.Log.SnapshotWritten($"0x{_snapshot.Zxid.Value:x}", file.Length, duration);
             _dependencies.Metrics.SnapshotWritten(duration);
 
-            // Logs that are kept for lagging members must not be what fills the disk.
+            // Keep logs for lagging members only if the disk has space for them.
             bool forLagging = _reserve.HasRoomFor(_dependencies.Storage.MaxLaggingLogBytes);
             FilePurge.Run(_dependencies, _abandoned, forLagging, _reserve.IsShort);
             _isComplete = true;
