@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Coordination.Protocol;
 using Coordination.Server.Consensus.Integrity;
 
@@ -10,7 +11,6 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
 {
-    /// <summary>The name of the file.</summary>
     public const string Name = "commitRecord";
 
     private const int Size = 512;
@@ -50,7 +50,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         byte[] bytes = new byte[Size];
         var reader = new JuteReader(bytes);
         if (file.Read(bytes, 0) != Size || reader.ReadInt32() != Magic
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(ChecksumAt)) != Adler32.Compute(bytes.AsSpan(0, ChecksumAt)))
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(ChecksumAt)) != Adler32.HashToUInt32(bytes.AsSpan(0, ChecksumAt)))
         {
             return null;
         }
@@ -84,8 +84,8 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     }
 
     /// <summary>
-    /// Durably resets the committed zxid after the history was salvaged up to <paramref name="last"/>. The record keeps its gaps up to that
-    /// epoch, so that other members can still distinguish this history from another with the same epoch numbers.
+    /// Durably resets the committed zxid after the history was salvaged up to <paramref name="last"/>. The recorded epoch gaps up to that
+    /// epoch stay, so that other members can still distinguish this history from another with the same epoch numbers.
     /// </summary>
     public void Shorten(Zxid last)
     {
@@ -116,7 +116,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         Span<byte> sector = stackalloc byte[Size];
         sector.Clear();
         body.WrittenSpan.CopyTo(sector);
-        BinaryPrimitives.WriteUInt32BigEndian(sector[ChecksumAt..], Adler32.Compute(sector[..ChecksumAt]));
+        BinaryPrimitives.WriteUInt32BigEndian(sector[ChecksumAt..], Adler32.HashToUInt32(sector[..ChecksumAt]));
         using IDiskFile file = disk.Open(_path, mode);
         file.Write(sector, 0);
         if (sync)

@@ -13,11 +13,14 @@ namespace Coordination.Server.Runtime.Persistence;
 /// </summary>
 internal sealed class LogPipeline : IDisposable
 {
-    /// <summary>While a typical fsync takes more <see cref="TimeSpan"/> ticks than this, none runs in place.</summary>
+    /// <summary>If the average fsync takes longer than this many <see cref="TimeSpan"/> ticks, the log thread runs all fsyncs.</summary>
     public const long SlowForInPlace = TimeSpan.TicksPerMillisecond * 2;
 
     /// <summary>Milliseconds between watchdog checks. The loop thread is replaced after one to two intervals.</summary>
     public const int LookInterval = 20;
+
+    private const int MaxEntriesInPlace = 32;
+    private const int MaxBytesInPlace = 64 << 10;
 
     private readonly object _gate = new();
     private readonly ILogStore _storage;
@@ -38,7 +41,6 @@ internal sealed class LogPipeline : IDisposable
     private volatile InPlace _inPlace;
 
     /// <param name="post">Receives <see cref="LoopInputKind.LogPersisted"/> and faults.</param>
-    /// <param name="observer">Is told about each fsync.</param>
     /// <param name="replaceLoopThread">Starts another thread for the loop, and returns at once.</param>
     public LogPipeline(ILogStore storage, Action<LoopInput> post, SyncObserver observer, Action replaceLoopThread)
     {
@@ -62,7 +64,9 @@ internal sealed class LogPipeline : IDisposable
 
     private bool HasWaiting => _filling.Entries.Count > 0 || _waitingOrders.Count > 0;
 
-    /// <summary>Queues copies of the entries, and the orders to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.</summary>
+    /// <summary>
+    /// Queues copies of the entries, and the commands to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.
+    /// </summary>
     public void Submit(LogBatch batch, List<LogOrder>? orders = null)
     {
         lock (_gate)
@@ -89,9 +93,13 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>Ends the current log file, which makes a snapshot due.</summary>
     public void EndFile() => Submit(Roll);
 
-    /// <summary>Takes the entries for an fsync in place, if the log is idle and fast. The caller must then call <see cref="SyncInPlace"/>.</summary>
+    /// <summary>Takes a small batch if the log is idle and fast. The caller must then call <see cref="SyncInPlace"/>.</summary>
     public bool TryTakeInPlace(LogBatch batch)
     {
+        // A large batch means that clients have many requests in flight, so the loop has work to do during the fsync.
+        if (batch.Entries.Count > MaxEntriesInPlace || batch.Bytes.Length > MaxBytesInPlace)
+            return false;
+
         lock (_gate)
         {
             if (_isBusy || _hasFailed || HasWaiting || _typicalSync > SlowForInPlace)

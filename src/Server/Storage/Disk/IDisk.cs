@@ -11,7 +11,6 @@ internal interface IDisk
     /// <exception cref="DiskException">The call failed.</exception>
     IDiskFile Open(string path, DiskOpenMode mode);
 
-    /// <summary>Whether a file or directory of that name exists.</summary>
     bool Exists(string path);
 
     /// <summary>Creates a directory with its parents and makes the new names durable.</summary>
@@ -80,6 +79,12 @@ internal interface IDiskFile : IDisposable
     /// <exception cref="DiskSyncException">Fatal, as for <see cref="SyncData"/>: the next fsync might not report the error.</exception>
     void WriteOut(long offset, long length);
 
+    /// <summary>Starts writing a range to the disk without waiting, so that the next fsync has less to do. Makes nothing durable.</summary>
+    /// <exception cref="DiskSyncException">Fatal, as for <see cref="WriteOut"/>.</exception>
+    void StartWriteback(long offset, long length)
+    {
+    }
+
     /// <summary>Makes content and metadata durable.</summary>
     /// <exception cref="DiskSyncException">Fatal, as for <see cref="SyncData"/>.</exception>
     void Sync();
@@ -91,7 +96,6 @@ internal interface IDiskFile : IDisposable
 /// <param name="FreeFiles">Files that can still be created, or <c>long.MaxValue</c> if the file system does not count them.</param>
 internal readonly record struct DiskSpace(long Free, long Total, long FreeFiles = long.MaxValue);
 
-/// <summary>How to open a file.</summary>
 internal enum DiskOpenMode
 {
     /// <summary>An existing file, for reading.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
@@ -24,7 +25,6 @@ internal static class LogRecord
     private const int ZxidOffset = 12;
     private const int TimeOffset = 20;
 
-    /// <summary>Reads the zxid of an entry.</summary>
     public static Zxid ZxidOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadInt64BigEndian(entry[ZxidOffset..]));
 
     /// <summary>The leader's Unix time in an entry, in milliseconds.</summary>
@@ -34,14 +34,13 @@ internal static class LogRecord
     public static (long Checksum, int Length) ReadPrefix(ReadOnlySpan<byte> prefix) =>
         (BinaryPrimitives.ReadInt64BigEndian(prefix), BinaryPrimitives.ReadInt32BigEndian(prefix[8..]));
 
-    /// <summary>Whether an entry matches its checksum.</summary>
-    public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.Compute(entry);
+    public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.HashToUInt32(entry);
 
     /// <summary>Writes a complete record.</summary>
     /// <returns>The length of the record.</returns>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> entry)
     {
-        BinaryPrimitives.WriteInt64BigEndian(destination, Adler32.Compute(entry));
+        BinaryPrimitives.WriteInt64BigEndian(destination, Adler32.HashToUInt32(entry));
         BinaryPrimitives.WriteInt32BigEndian(destination[8..], entry.Length);
         entry.CopyTo(destination[PrefixLength..]);
         destination[PrefixLength + entry.Length] = EndMarker;
