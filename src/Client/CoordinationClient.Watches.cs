@@ -35,15 +35,15 @@ public sealed partial class CoordinationClient
     public ValueTask WaitUntilDeletedAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
         ReadyParts is { } parts ? new DeletionWait(parts.Reads).RunAsync(path, cancellationToken) : OpenAndWaitUntilDeletedAsync(path, cancellationToken);
 
-    /// <summary>Waits like <see cref="WaitUntilDeletedAsync"/>, and returns the siblings if the server sends them with the event.</summary>
-    /// <remarks>
-    /// This saves a waiter in a queue of ephemeral znodes one round trip. A Coordination server sends the siblings after a delete outside a
-    /// transaction, if there are at most 64, this session owns one of them and it may read the parent. Other servers never do.
-    /// </remarks>
-    /// <param name="path">The path of the znode.</param>
-    /// <param name="cancellationToken">A token that cancels the wait and removes the watch.</param>
-    /// <returns>The parent's children directly after the delete, or <see langword="null"/> if the caller has to list them.</returns>
-    /// <exception cref="SessionLostException">The session ended during the wait, so the caller's ephemeral znodes are lost.</exception>
+    /// <inheritdoc/>
+    public async ValueTask<IZnodeChangeTracker?> TryTrackChangesAsync(
+        IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default)
+    {
+        await LeaveContext.Now();
+        return await ZnodeChangeTracker.TryStartAsync(this, roots, onChange, cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public async ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();

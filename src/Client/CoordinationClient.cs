@@ -109,9 +109,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <inheritdoc/>
     public IDisposable HoldSession() => new SessionHold(_loop, SessionDemand.Held);
 
-    /// <summary>Declares that the caller waits with an ephemeral znode. <see cref="DetachAsync"/> is refused until the wait ends.</summary>
-    /// <returns>The reservation. Dispose it when the wait ends.</returns>
-    public SessionReservation ReserveSession() => new(_loop, Quorum);
+    /// <inheritdoc/>
+    public ISessionReservation ReserveSession() => new SessionReservation(_loop, Quorum);
 
     /// <summary>
     /// Exports the current session, so that another client can resume it with <see cref="CoordinationClientServices.Resume"/> if this

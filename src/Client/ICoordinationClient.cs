@@ -11,6 +11,7 @@ namespace Coordination.Client;
 /// <para>When the connection is lost, the client resends in-flight reads and writes that have an expected version. Other in-flight writes
 /// fail immediately with <see cref="OutcomeUnknownException"/>. A resent write that the server rejects fails with the same exception,
 /// because the first attempt may have been applied. A session that is presumed lost is never resumed.</para>
+/// <para>A decorator should also forward the members that have a default implementation. The defaults are correct but slower.</para>
 /// </remarks>
 public interface ICoordinationClient : IAsyncDisposable, IDisposable
 {
@@ -287,10 +288,45 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <exception cref="SessionLostException">The session ended during the wait, so the caller's ephemeral znodes are lost.</exception>
     ValueTask WaitUntilDeletedAsync(ZnodePath path, CancellationToken cancellationToken = default);
 
+    /// <summary>Waits like <see cref="WaitUntilDeletedAsync"/>, and returns the siblings if the server sends them with the event.</summary>
+    /// <remarks>
+    /// This saves a waiter in a queue of ephemeral znodes one round trip. A Coordination server sends the siblings after a delete outside a
+    /// transaction, if there are at most 64, this session owns one of them and it may read the parent. Other servers never do.
+    /// </remarks>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="cancellationToken">A token that cancels the wait and removes the watch.</param>
+    /// <returns>The parent's children directly after the delete, or <see langword="null"/> if the caller has to list them.</returns>
+    /// <exception cref="SessionLostException">The session ended during the wait, so the caller's ephemeral znodes are lost.</exception>
+    async ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default)
+    {
+        await LeaveContext.Now();
+        await WaitUntilDeletedAsync(path, cancellationToken);
+        return null;
+    }
+
+    /// <summary>Starts recording which znodes in some subtrees change.</summary>
+    /// <param name="roots">The roots of the subtrees. They do not have to exist.</param>
+    /// <param name="onChange">A callback that runs on the thread pool when the tracker has a new result.</param>
+    /// <param name="cancellationToken">A token that cancels the start.</param>
+    /// <returns>
+    /// The tracker, or <see langword="null"/> if the server has no recursive watches (ZooKeeper before 3.6). The default implementation
+    /// returns <see langword="null"/>.
+    /// </returns>
+    ValueTask<IZnodeChangeTracker?> TryTrackChangesAsync(
+        IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default) => default;
+
     /// <summary>
     /// Declares that the caller depends on the session staying alive. While at least one declaration is active, each heartbeat requires a
     /// quorum, and <see cref="SessionInfo.SafeFor"/> and <see cref="SessionInfo.Lost"/> follow the client's local session deadline.
     /// </summary>
     /// <returns>An object that ends the declaration when it is disposed.</returns>
     IDisposable HoldSession();
+
+    /// <summary>Declares that the caller waits with an ephemeral znode, and will depend on the session when the wait ends.</summary>
+    /// <remarks>
+    /// <see cref="CoordinationClient.DetachAsync"/> is refused during the wait. The default implementation calls <see cref="HoldSession"/>,
+    /// which makes every heartbeat a transaction, so a decorator should forward this member.
+    /// </remarks>
+    /// <returns>The reservation. Dispose it when the wait ends.</returns>
+    ISessionReservation ReserveSession() => new HoldingReservation(this);
 }

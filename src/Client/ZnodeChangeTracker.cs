@@ -2,13 +2,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Records which znodes in some subtrees have changed, so that you can update a copy without reading the whole tree again.</summary>
-/// <remarks>
-/// Unlike a watch stream, the tracker is ordered with the client's responses: when a read completes, every change that the server applied
-/// before that read has been recorded. A tracker is valid for one connection. Start a new one when <see cref="TakeChanges"/> returns
-/// <see langword="null"/>.
-/// </remarks>
-public sealed class ZnodeChangeTracker : IDisposable, IWatchListener
+/// <inheritdoc cref="IZnodeChangeTracker"/>
+public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
 {
     private const int MaxPaths = 100_000;
 
@@ -43,11 +38,7 @@ public sealed class ZnodeChangeTracker : IDisposable, IWatchListener
             cancellationToken);
     }
 
-    /// <summary>Returns the znodes that were created, set or deleted since the previous call.</summary>
-    /// <returns>
-    /// The paths, or <see langword="null"/> if changes may have been missed because the connection was lost, more than 100,000 paths were
-    /// waiting, or the tracker is disposed.
-    /// </returns>
+    /// <inheritdoc/>
     public IReadOnlyCollection<ZnodePath>? TakeChanges()
     {
         HashSet<string> taken;
@@ -61,22 +52,16 @@ public sealed class ZnodeChangeTracker : IDisposable, IWatchListener
         return [.. taken.Select(_reads.Operations.Paths.FromServer)];
     }
 
-    /// <summary>Finds the znodes of your copy that did not change between an earlier tracker and this one, by comparing their stats.</summary>
-    /// <remarks>
-    /// Read all other znodes again. List a znode's children unless the result contains as many of them as its new stat counts. The result
-    /// is empty if the servers' data was replaced or restored, or if the earlier tracker belongs to another client.
-    /// </remarks>
-    /// <param name="earlier">The tracker that was valid when you read the znodes. It may be disposed.</param>
-    /// <param name="znodes">The znodes as you last read them.</param>
-    /// <param name="cancellationToken">A token that cancels the reads.</param>
-    /// <returns>The znodes that are readable and unchanged, each with its current stat.</returns>
+    /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> FindUnchangedAsync(
-        ZnodeChangeTracker earlier, IEnumerable<Znode> znodes, CancellationToken cancellationToken = default)
+        IZnodeChangeTracker earlier, IEnumerable<Znode> znodes, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(earlier);
         ArgumentNullException.ThrowIfNull(znodes);
         await LeaveContext.Now();
-        return await _reads.Validator.FindUnchangedAsync(earlier._reads == _reads ? znodes : [], earlier._history, cancellationToken);
+        return earlier is ZnodeChangeTracker previous && previous._reads == _reads
+            ? await _reads.Validator.FindUnchangedAsync(znodes, previous._history, cancellationToken)
+            : new Dictionary<ZnodePath, Znode>();
     }
 
     /// <summary>Stops tracking and removes the watches.</summary>

@@ -32,7 +32,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     {
         while (true)
         {
-            using ZnodeChangeTracker? tracker = await TrackAsync(cancellationToken);
+            using IZnodeChangeTracker? tracker = await TrackAsync(cancellationToken);
             while (await PassAsync(tracker, cancellationToken))
             {
                 // Each pass ends when it is time for the next one.
@@ -45,13 +45,11 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     }
 
     /// <returns>Null if the server has no recursive watches or does not permit this one.</returns>
-    private async Task<ZnodeChangeTracker?> TrackAsync(CancellationToken cancellationToken)
+    private async Task<IZnodeChangeTracker?> TrackAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return reader.Client is CoordinationClient client
-                ? await ZnodeChangeTracker.TryStartAsync(client, [root], static () => { }, cancellationToken)
-                : null;
+            return await reader.Client.TryTrackChangesAsync([root], static () => { }, cancellationToken);
         }
         catch (AccessDeniedException)
         {
@@ -60,7 +58,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     }
 
     /// <returns>False if the tracker is no longer valid.</returns>
-    private async Task<bool> PassAsync(ZnodeChangeTracker? tracker, CancellationToken cancellationToken)
+    private async Task<bool> PassAsync(IZnodeChangeTracker? tracker, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
 
@@ -91,7 +89,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         return await FollowAsync(tracker, pause, cancellationToken);
     }
 
-    private async Task<bool> FollowAsync(ZnodeChangeTracker? tracker, TimeSpan duration, CancellationToken cancellationToken)
+    private async Task<bool> FollowAsync(IZnodeChangeTracker? tracker, TimeSpan duration, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
         {
@@ -104,7 +102,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         return true;
     }
 
-    private async Task<bool> ApplyChangesAsync(ZnodeChangeTracker? tracker, CancellationToken cancellationToken)
+    private async Task<bool> ApplyChangesAsync(IZnodeChangeTracker? tracker, CancellationToken cancellationToken)
     {
         if (tracker is null)
             return true;

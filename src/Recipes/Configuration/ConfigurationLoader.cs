@@ -139,7 +139,7 @@ internal sealed class ConfigurationLoader(
     }
 
     private async Task<ISubtreeReader> OpenReaderAsync(ICoordinationClient client, CancellationToken stop) =>
-        client is CoordinationClient tracked && await ZnodeChangeTracker.TryStartAsync(tracked, roots, Wake, stop) is { } tracker
+        await client.TryTrackChangesAsync(roots, Wake, stop) is { } tracker
             ? new IncrementalSubtreeReader(client, roots, tracker, _copy)
             : new RescanningSubtreeReader(client, roots, source.Time, Wake, provider.Fail);
 

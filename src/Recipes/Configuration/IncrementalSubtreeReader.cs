@@ -13,7 +13,7 @@ namespace Coordination.Recipes;
 /// <param name="tracker">The tracker of the roots, which the reader disposes.</param>
 /// <param name="copy">What earlier readers of the same roots have read. This reader keeps it up to date.</param>
 internal sealed class IncrementalSubtreeReader(
-    ICoordinationClient client, IReadOnlyList<ZnodePath> roots, ZnodeChangeTracker tracker, SubtreeCopy? copy = null) : ISubtreeReader
+    ICoordinationClient client, IReadOnlyList<ZnodePath> roots, IZnodeChangeTracker tracker, SubtreeCopy? copy = null) : ISubtreeReader
 {
     private const int MaxInFlight = 256;
 

@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Reads every znode after each change. Used when <see cref="ZnodeChangeTracker"/> is unavailable.</summary>
+/// <summary>Reads every znode after each change. Used when <see cref="IZnodeChangeTracker"/> is unavailable.</summary>
 internal sealed class RescanningSubtreeReader : ISubtreeReader
 {
     private readonly ICoordinationClient _client;

@@ -7,12 +7,12 @@ namespace Coordination.Recipes;
 internal sealed class SubtreeCopy
 {
     private readonly Dictionary<ZnodePath, Znode> _znodes = [];
-    private ZnodeChangeTracker? _readUnder;
+    private IZnodeChangeTracker? _readUnder;
 
     public void Clear() => _znodes.Clear();
 
     /// <summary>Records the result of a read that was made while the tracker was valid.</summary>
-    public void Apply(SubtreeChanges changes, ZnodeChangeTracker tracker)
+    public void Apply(SubtreeChanges changes, IZnodeChangeTracker tracker)
     {
         if (changes.IsComplete)
             Clear();
@@ -26,7 +26,7 @@ internal sealed class SubtreeCopy
         }
     }
 
-    /// <inheritdoc cref="ZnodeChangeTracker.FindUnchangedAsync"/>
-    public ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> FindUnchangedAsync(ZnodeChangeTracker tracker, CancellationToken cancellationToken) =>
+    /// <inheritdoc cref="IZnodeChangeTracker.FindUnchangedAsync"/>
+    public ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> FindUnchangedAsync(IZnodeChangeTracker tracker, CancellationToken cancellationToken) =>
         tracker.FindUnchangedAsync(_readUnder ?? tracker, _znodes.Values, cancellationToken);
 }

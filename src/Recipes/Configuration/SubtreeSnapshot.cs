@@ -18,8 +18,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     public static async Task<SubtreeSnapshot> ReadAsync(ICoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
     {
         // A tracker lets the read finish even while one key changes constantly.
-        if (client is CoordinationClient tracked
-            && await ZnodeChangeTracker.TryStartAsync(tracked, roots, static () => { }, cancellationToken) is { } tracker)
+        if (await client.TryTrackChangesAsync(roots, static () => { }, cancellationToken) is { } tracker)
         {
             using var reader = new IncrementalSubtreeReader(client, roots, tracker);
             if (await reader.TryReadAsync(everything: true, cancellationToken) is { } changes)

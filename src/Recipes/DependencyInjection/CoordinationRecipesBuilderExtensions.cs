@@ -139,15 +139,9 @@ public static class CoordinationRecipesBuilderExtensions
     private static DistributedLockProvider NewLocks(IServiceProvider services, object? key, string name) =>
         new(services.Recipes(key), services.GetRequiredService<IOptionsMonitor<LockOptions>>().Get(name));
 
-    /// <summary>
-    /// Returns the client's options, or null if they are invalid or the client is another implementation. A client that the application
-    /// created itself does not need valid options.
-    /// </summary>
-    private static CoordinationOptions? OptionsOf(IServiceProvider services, ICoordinationClient client, string name)
+    /// <summary>Returns the client's options, or null if they are invalid. A client that the application created does not need them.</summary>
+    private static CoordinationOptions? OptionsOf(IServiceProvider services, string name)
     {
-        if (client is not CoordinationClient)
-            return null;
-
         try
         {
             return services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(name);
@@ -160,7 +154,7 @@ public static class CoordinationRecipesBuilderExtensions
 
     private static RecipeContext NewContext(IServiceProvider services, ICoordinationClient client, string name)
     {
-        CoordinationOptions? options = OptionsOf(services, client, name);
+        CoordinationOptions? options = OptionsOf(services, name);
         RecipeContext context = new(
             client,
             services.RecipesLog(),

@@ -85,7 +85,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     /// <summary>
     /// Takes ownership for a contender that is no longer blocked, or returns null if its session is lost or no longer current. The result
-    /// owns <c>sessionKept</c>, which must come from <see cref="SessionReservation.TryHold"/> or date from before the contender's create.
+    /// owns <c>sessionKept</c>, which must come from <see cref="ISessionReservation.TryHold"/> or date from before the contender's create.
     /// </summary>
     public static Hold? TryBegin(
         RecipeContext context, ContenderQueue queue, Contender contender, HoldPolicy policy, string recipe, IDisposable sessionKept)

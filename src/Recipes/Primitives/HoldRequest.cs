@@ -41,8 +41,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)
     {
-        // A waiter protects nothing, so it needs no quorum heartbeats. Other implementations of the client can only hold the session.
-        using IDisposable waiting = context.Client is CoordinationClient own ? own.ReserveSession() : context.Client.HoldSession();
+        // A waiter protects nothing, so it needs no quorum heartbeats.
+        using ISessionReservation reservation = context.Client.ReserveSession();
         int failures = 0;
         while (true)
         {
@@ -74,7 +74,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 Turn turn = await (position is null && (WhileWaiting is null || arrival.Look is { Place.Ahead: 0 })
                     ? Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken)
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
-                while (turn == Turn.First && waiting is SessionReservation reservation && (sessionKept = reservation.TryHold()) is null)
+                while (turn == Turn.First && (sessionKept = reservation.TryHold()) is null)
                 {
                     // The confirmation can take as long as an outage, so the contender's znode must be seen again after it.
                     await ConfirmAsync(reservation, limit, cancellationToken);
@@ -82,8 +82,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 }
 
                 // TryBegin checks the session after the hold began, so the confirmation is one of the contender's own session.
-                if (turn == Turn.First)
-                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept ??= context.Client.HoldSession());
+                if (sessionKept is not null)
+                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept);
                 if (hold is not null || turn == Turn.Behind)
                     return hold;
             }
@@ -101,7 +101,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    private async Task ConfirmAsync(SessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)
+    private async Task ConfirmAsync(ISessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)
     {
         try
         {

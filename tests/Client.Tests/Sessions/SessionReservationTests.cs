@@ -36,7 +36,7 @@ public sealed class SessionReservationTests
         Task connecting = client.ConnectAsync(Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: (int)Timeout.TotalMilliseconds);
         await connecting;
-        using SessionReservation reservation = client.ReserveSession();
+        using ISessionReservation reservation = client.ReserveSession();
         clock.Advance(Timeout / 5);
         await AnswerAsync(OpCode.Ping, ErrorCode.Ok);
         Assert.Null(reservation.TryHold());

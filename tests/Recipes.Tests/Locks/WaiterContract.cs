@@ -45,6 +45,7 @@ public abstract class WaiterContract : IAsyncLifetime
 
     [Theory]
     [InlineData("lock")]
+    [InlineData("decorated")]
     [InlineData("read")]
     [InlineData("latch")]
     public async Task A_long_wait_writes_nothing_until_the_handover_which_confirms_once(string kind)
@@ -53,7 +54,7 @@ public abstract class WaiterContract : IAsyncLifetime
         await using ILeaderLatch candidate = _waiter.CreateLeaderLatch(Path);
         IAsyncDisposable held = kind switch
         {
-            "lock" => await _holder.CreateLock(Path).AcquireAsync(),
+            "lock" or "decorated" => await _holder.CreateLock(Path).AcquireAsync(),
             "read" => await _holder.CreateReaderWriterLock(Path).AcquireWriteLockAsync(),
             _ => await leading.WaitForLeadershipAsync(),
         };
@@ -71,6 +72,7 @@ public abstract class WaiterContract : IAsyncLifetime
         async Task<IFenced> WaitAsync() => kind switch
         {
             "lock" => await _waiter.CreateLock(Path).AcquireAsync(),
+            "decorated" => await ForwardingClient.Wrap(_waiter).CreateLock(Path).AcquireAsync(),
             "read" => await _waiter.CreateReaderWriterLock(Path).AcquireReadLockAsync(),
             _ => await candidate.WaitForLeadershipAsync(),
         };

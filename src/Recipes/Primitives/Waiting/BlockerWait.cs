@@ -31,7 +31,7 @@ internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, Qu
             }
 
             // The blocker is nearly always a contender, so its watch is set in the round trip of the check.
-            Task<ZnodeChildren?> deleted = WaitUntilDeletedAsync(path / look.Place.Nearest!, either.Token);
+            Task<ZnodeChildren?> deleted = client.WaitUntilDeletedWithSiblingsAsync(path / look.Place.Nearest!, either.Token).AsTask();
             await ((Task)check).ConfigureAwait(Patience.Unthrowing);
             if (check.IsCompletedSuccessfully && (await check || !reader.FoundNested))
             {
@@ -46,15 +46,6 @@ internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, Qu
         {
             // The caller's next check finds the session lost.
         }
-    }
-
-    private async Task<ZnodeChildren?> WaitUntilDeletedAsync(ZnodePath blocker, CancellationToken cancellationToken)
-    {
-        if (client is CoordinationClient own)
-            return await own.WaitUntilDeletedWithSiblingsAsync(blocker, cancellationToken);
-
-        await client.WaitUntilDeletedAsync(blocker, cancellationToken);
-        return null;
     }
 
     private async Task WaitForAnyAsync(CancellationToken cancellationToken)

@@ -2,15 +2,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>
-/// Represents a caller that waits with an ephemeral znode and will depend on the session later, such as a waiter for a lock. Unlike
-/// <see cref="ICoordinationClient.HoldSession"/>, it causes no transactions during the wait. One caller uses it at a time.
-/// </summary>
-/// <remarks>
-/// While you only have the reservation, <see cref="SessionInfo.Lost"/> can be canceled after the servers have expired the session. When
-/// your turn comes, call <see cref="TryHold"/>, and then check that the current session still owns your znode and is not lost.
-/// </remarks>
-public sealed class SessionReservation : IDisposable
+/// <summary>Reserves the session without quorum heartbeats, and asks a quorum to confirm it on demand.</summary>
+internal sealed class SessionReservation : ISessionReservation
 {
     private readonly SessionLoop _loop;
     private readonly QuorumInquiry _quorum;
@@ -18,18 +11,11 @@ public sealed class SessionReservation : IDisposable
     private SessionHold? _heldSinceRefusal;
     private bool _wasJustConfirmed;
 
-    internal SessionReservation(SessionLoop loop, QuorumInquiry quorum) =>
+    public SessionReservation(SessionLoop loop, QuorumInquiry quorum) =>
         (_loop, _quorum, _reserved) = (loop, quorum, new(loop, SessionDemand.Reserved));
 
     private TimeSpan Timeout => _loop.Publisher.Session.Timeout;
 
-    /// <summary>
-    /// Holds the session like <see cref="ICoordinationClient.HoldSession"/> if a quorum has confirmed it recently. The session deadline
-    /// then applies immediately.
-    /// </summary>
-    /// <returns>
-    /// An object that ends the hold when it is disposed, or <see langword="null"/> if you must call <see cref="ConfirmAsync"/> first.
-    /// </returns>
     public IDisposable? TryHold()
     {
         // A holder's own confirmation is up to one heartbeat old. A slow quorum could never meet that limit, so a confirmation that was
@@ -48,10 +34,6 @@ public sealed class SessionReservation : IDisposable
         return null;
     }
 
-    /// <summary>Asks a quorum to confirm the session, unless one has recently. Concurrent callers share one transaction.</summary>
-    /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
-    /// <returns>A task that completes when the response arrives or the connection is lost. Call <see cref="TryHold"/> afterward.</returns>
-    /// <exception cref="CoordinationException">The server rejected the request with <see cref="ErrorCode.NotReadOnly"/>.</exception>
     public async ValueTask ConfirmAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
@@ -66,10 +48,21 @@ public sealed class SessionReservation : IDisposable
             ErrorCode.NotReadOnly, "The server refused to confirm the session. Its disk may be full, or it may be overloaded.");
     }
 
-    /// <summary>Ends the reservation. A hold that <see cref="TryHold"/> returned is not affected.</summary>
     public void Dispose()
     {
         _heldSinceRefusal?.Dispose();
         _reserved.Dispose();
     }
+}
+
+/// <summary>The default reservation. It holds the session during the whole wait, so it never needs a confirmation.</summary>
+internal sealed class HoldingReservation(ICoordinationClient client) : ISessionReservation
+{
+    private readonly IDisposable _hold = client.HoldSession();
+
+    public IDisposable TryHold() => client.HoldSession();
+
+    public ValueTask ConfirmAsync(CancellationToken cancellationToken = default) => default;
+
+    public void Dispose() => _hold.Dispose();
 }
