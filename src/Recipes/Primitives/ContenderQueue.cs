@@ -39,6 +39,12 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>The kind of contender that this queue creates.</summary>
     public ContenderKind Kind { get; } = kind;
 
+    /// <summary>Decides from a contender's position whether it holds, must wait, or must enter the queue again.</summary>
+    /// <param name="places">The number of contenders that can hold at the same time.</param>
+    /// <param name="isOwned">The result of <see cref="IsOwned"/> after the position was read.</param>
+    public static Turn Decide(ContenderPlace place, int places, bool isOwned) =>
+        !place.IsPresent || !isOwned ? Turn.Gone : place.Ahead < places ? Turn.First : Turn.Behind;
+
     /// <summary>
     /// Creates a contender. If this throws, no znode stays behind. If the lock may be free, the queue is listed in the same round trip.
     /// </summary>
@@ -110,29 +116,18 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
             {
                 QueueLook look = known ?? await NextLookAsync(contender, reader, limit, acquisition, cancellationToken);
                 known = null;
-                if (!look.Place.IsPresent || !IsOwned(contender))
-                    return Turn.Gone;
-                if (look.Place.Ahead < rules.Places)
+                switch (Decide(look.Place, rules.Places, IsOwned(contender)))
                 {
-                    contender.Waiter?.ReachedFront();
-                    return await StandsAsync(contender, cancellationToken) ? Turn.First : Turn.Gone;
+                    case Turn.Gone:
+                        return Turn.Gone;
+                    case Turn.First:
+                        contender.Waiter?.ReachedFront();
+                        return await StandsAsync(contender, cancellationToken) ? Turn.First : Turn.Gone;
                 }
 
-                Task<bool> check = reader.CheckAsync(look.Unverified, cancellationToken);
-                if (acquisition.WantsHolder && look.First is { } first && await check)
-                    acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
-                bool isOver = limit.IsOver;
-                var wait = new BlockerWait(context.Client, Path, look, reader, check);
-                if (!isOver && contender.Waiter?.Predecessor is null)
-                    await limit.WaitAsync(token => wait.RunAsync(contender, rules.Places, token), cancellationToken);
-
-                // There may be thousands of nested locks, so find them all at once.
-                bool isBlocked = await check;
-                if (!isBlocked && reader.FoundNested)
-                    await reader.ListAsync(cancellationToken);
-                if (isBlocked && isOver)
+                (bool timedOut, known) = await WaitForBlockerAsync(contender, look, reader, limit, acquisition, cancellationToken);
+                if (timedOut)
                     return Turn.Behind;
-                known = wait.Queue is { } queue ? Observer.Read(queue, contender, reader) : null;
             }
             catch (Exception e) when (e is ZnodeNotFoundException or SessionLostException)
             {
@@ -211,6 +206,27 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         // This runs inside the predecessor's release or a token's cancellation. The caller's code must not continue there.
         return await Observer.LookAsync(contender, reader, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
+    }
+
+    /// <summary>Verifies the blockers and waits for one to leave. After the timeout, it only verifies them.</summary>
+    /// <returns>Whether the contender is still blocked after the timeout, and its new position if the server sent the queue.</returns>
+    private async ValueTask<(bool TimedOut, QueueLook? Next)> WaitForBlockerAsync(
+        Contender contender, QueueLook look, ContenderReader reader, WaitLimit limit, Acquisition acquisition,
+        CancellationToken cancellationToken)
+    {
+        Task<bool> check = reader.CheckAsync(look.Unverified, cancellationToken);
+        if (acquisition.WantsHolder && look.First is { } first && await check)
+            acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
+        bool isOver = limit.IsOver;
+        var wait = new BlockerWait(context.Client, Path, contender, rules.Places, look, reader, check);
+        if (!isOver && contender.Waiter?.Predecessor is null)
+            await limit.WaitAsync(wait.RunAsync, cancellationToken);
+
+        // There may be thousands of nested locks, so find them all at once.
+        bool isBlocked = await check;
+        if (!isBlocked && reader.FoundNested)
+            await reader.ListAsync(cancellationToken);
+        return (isBlocked && isOver, wait.Queue is { } queue ? Observer.Read(queue, contender, reader) : null);
     }
 
     private async Task<string?> IdentityAsync(string name, CancellationToken cancellationToken)

@@ -8,13 +8,14 @@ namespace Coordination.Recipes;
 /// <param name="look">The contender's position.</param>
 /// <param name="reader">Tracks which children are nested locks.</param>
 /// <param name="check">The check, possibly still in flight, that the blockers are contenders and exist.</param>
-internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, QueueLook look, ContenderReader reader, Task<bool> check)
+internal sealed class BlockerWait(
+    ICoordinationClient client, ZnodePath path, Contender contender, int places, QueueLook look, ContenderReader reader, Task<bool> check)
 {
     /// <summary>The queue directly after the blocker left, if the server sent it with the event.</summary>
     public ZnodeChildren? Queue { get; private set; }
 
     /// <summary>With one place, waits for the nearest blocker. With several, waits for any to leave; only one contender at a time does so.</summary>
-    public async Task RunAsync(Contender contender, int places, CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         // The reads before this wait may have been retried in a newer session.
         SessionInfo session = client.Session;
