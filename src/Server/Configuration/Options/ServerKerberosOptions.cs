@@ -1,14 +1,18 @@
 namespace Coordination.Server;
 
 /// <summary>
-/// The settings for clients that authenticate with Kerberos (SASL GSSAPI). Kerberos is on if you set <see cref="KeyTable"/>, or if the
+/// The settings for clients that authenticate with Kerberos (SASL GSSAPI). Kerberos is on if you set <see cref="Keytab"/>, or if the
 /// <c>Server</c> section of <see cref="ServerSecurityOptions.JaasFile"/> uses <c>Krb5LoginModule</c>. It requires Linux.
 /// </summary>
 public sealed class ServerKerberosOptions
 {
     /// <summary>The keytab file with the service's keys. It takes precedence over the JAAS file.</summary>
     /// <value>A file, or null to use the JAAS file. Default: null.</value>
-    public string? KeyTable { get; set; }
+    public string? Keytab { get; set; }
+
+    /// <summary>Another name for <see cref="Keytab"/>. Setting either sets both.</summary>
+    /// <value>Default: null.</value>
+    public string? KeyTable { get => Keytab; set => Keytab = value; }
 
     /// <summary>Whether a client's identity omits the host of its principal (<c>kerberos.removeHostFromPrincipal</c>).</summary>
     /// <value>Default: false.</value>

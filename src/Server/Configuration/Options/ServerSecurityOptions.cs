@@ -88,7 +88,7 @@ public sealed class ServerSecurityOptions
     /// <exception cref="ServerConfigurationException">The file cannot be read or is not a JAAS file.</exception>
     internal JaasConfiguration? ReadJaas() => JaasFile is null ? null : JaasConfiguration.Load(JaasFile, Sasl.JavaProperties);
 
-    private bool HasSasl => SaslEnabled || SaslUsers.Count > 0 || Kerberos.KeyTable is not null;
+    private bool HasSasl => SaslEnabled || SaslUsers.Count > 0 || Kerberos.Keytab is not null;
 
     /// <exception cref="ServerConfigurationException">The JAAS file cannot be used.</exception>
     internal AccessRules ToRules(bool hasX509) => new()
@@ -112,7 +112,7 @@ public sealed class ServerSecurityOptions
     {
         IReadOnlyList<JaasLoginModule> section = ReadJaas()?.Section(Sasl.Section) ?? [];
         JaasLoginModule? kerberos = section.FirstOrDefault(static module => module.IsKerberos);
-        if (kerberos is not null || Kerberos.KeyTable is not null)
+        if (kerberos is not null || Kerberos.Keytab is not null)
         {
             if (SaslUsers.Count > 0 || section.Any(static module => module.HasUsers))
                 warn("The DIGEST-MD5 users cannot authenticate, because Kerberos is the only SASL mechanism for clients while it is on");

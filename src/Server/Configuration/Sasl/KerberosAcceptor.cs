@@ -25,8 +25,8 @@ internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRul
         if (!OperatingSystem.IsLinux() || !NativeLibrary.TryLoad(Library, out _))
             throw new ServerConfigurationException($"Kerberos requires Linux and {Library}. Install libgssapi-krb5-2 or krb5-libs");
 
-        string? keyTable = options.KeyTable ?? (module?["keyTab"] is { } named ? JaasConfiguration.PathOf(named) : null);
-        string? principal = options.KeyTable is null && module?["principal"] is { } name && name != "*" ? name : null;
+        string? keyTable = options.Keytab ?? (module?["keyTab"] is { } named ? JaasConfiguration.PathOf(named) : null);
+        string? principal = options.Keytab is null && module?["principal"] is { } name && name != "*" ? name : null;
         if (keyTable is not null)
         {
             List<string> principals = KerberosFiles.PrincipalsIn(keyTable);

@@ -1,0 +1,19 @@
+using Coordination.Server;
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class KeytabOptionTests
+{
+    [Theory]
+    [InlineData("Keytab")]
+    [InlineData("KeyTable")]
+    public void Keytab_binds_from_configuration_under_either_name(string name)
+    {
+        ServerSecurityOptions options = new();
+
+        new ConfigurationBuilder().AddInMemoryCollection([new($"Kerberos:{name}", "zk.keytab")]).Build().Bind(options);
+
+        Assert.Equal(("zk.keytab", "zk.keytab"), (options.Kerberos.Keytab, options.Kerberos.KeyTable));
+    }
+}
