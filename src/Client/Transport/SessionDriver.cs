@@ -14,7 +14,6 @@ internal sealed class SessionDriver(
     Connector connector,
     RequestPipeline requests,
     CredentialList credentials,
-    SaslAuthenticator? sasl,
     ClientTime time,
     ILogger log,
     ClientMetrics metrics)
@@ -42,6 +41,9 @@ internal sealed class SessionDriver(
     private bool _isCloseSent;
     private TimeSpan _closeBy;
     private TimeSpan _outageSince;
+
+    /// <summary>Authenticates each connection, or null if SASL is off.</summary>
+    public SaslAuthenticator? Sasl { private get; init; }
 
     /// <summary>The current connection or connection attempt.</summary>
     public ServerConnection? Connection => _connection ?? connector.Attempt;
@@ -231,7 +233,7 @@ internal sealed class SessionDriver(
 
         if (connection.Stage is ConnectionStage.AcquiringTicket or ConnectionStage.Authenticating)
         {
-            sasl!.HandleReply(ref reader);
+            Sasl!.HandleReply(ref reader);
             return;
         }
 
@@ -283,14 +285,14 @@ internal sealed class SessionDriver(
     private void Adopt(ServerConnection connection, TimeSpan now)
     {
         _connection = connection;
-        if (sasl is null)
+        if (Sasl is null)
         {
             BeginHandshake(connection, now);
             return;
         }
 
-        connection.Enter(ConnectionStage.AcquiringTicket, now + sasl.TicketTimeout);
-        sasl.Start(connection, OnSaslStep);
+        connection.Enter(ConnectionStage.AcquiringTicket, now + Sasl.TicketTimeout);
+        Sasl.Start(connection, OnSaslStep);
     }
 
     private void BeginHandshake(ServerConnection connection, TimeSpan now)
@@ -305,7 +307,7 @@ internal sealed class SessionDriver(
         connection.Write(session.BeginHandshake(now), default(EmptyRecord));
 
         // The close does not wait for the response. If only responses are being lost, each handshake alone would prolong the old session.
-        if (session.ClosesOldSession && sasl is null)
+        if (session.ClosesOldSession && Sasl is null)
             WriteCloseOldSession(connection, now);
     }
 
@@ -324,9 +326,9 @@ internal sealed class SessionDriver(
             session.Seen.SessionCreated();
         switch (result)
         {
-            case HandshakeResult.Created or HandshakeResult.Resumed or HandshakeResult.AttachedToClose when sasl is not null:
+            case HandshakeResult.Created or HandshakeResult.Resumed or HandshakeResult.AttachedToClose when Sasl is not null:
                 connection.Enter(ConnectionStage.Authenticating, now + connector.HandshakeTimeout);
-                sasl.SendToken(connection);
+                Sasl.SendToken(connection);
                 break;
             case HandshakeResult.Created or HandshakeResult.Resumed:
                 Establish(connection, now);
@@ -393,7 +395,7 @@ internal sealed class SessionDriver(
             reason = $"{reason.TrimEnd('.')} during the handshake; "
                 + $"its data may be older than this client's last seen zxid (0x{session.Seen.LastZxid:x})";
         requests.FailInFlight(reason);
-        if (sasl is not null)
+        if (Sasl is not null)
             AbandonAuthentication(connection.Stage, now);
         if (wasCutOff)
             session.Seen.HandshakeCutOff(now);
@@ -464,7 +466,7 @@ internal sealed class SessionDriver(
         _connection = null;
         connection.Dispose();
         credentials.ConnectionLost();
-        sasl?.Stop();
+        Sasl?.Stop();
         return connection;
     }
 
@@ -508,7 +510,7 @@ internal sealed class SessionDriver(
                 BeginHandshake(connection, now);
                 break;
             case SaslAction.Send:
-                sasl!.SendToken(connection);
+                Sasl!.SendToken(connection);
                 break;
             case SaslAction.Complete:
                 EndAuthentication(connection, now);
@@ -528,7 +530,7 @@ internal sealed class SessionDriver(
     // The session's deadline can pass during the exchange.
     private void EndAuthentication(ServerConnection connection, TimeSpan now)
     {
-        sasl!.Stop();
+        Sasl!.Stop();
         if (session.Id == 0 || now < session.MayCloseOldAt)
         {
             AttemptFailed(LostWhileConnecting, now);

@@ -57,7 +57,7 @@ internal sealed class SessionLoop
         _requests = new(options, _session, Publisher, _completions, log);
         _connector = new(options, services, _session, _inbox, _ioLock, _wake, time, log);
         SaslAuthenticator? sasl = options.Sasl.Mechanism == SaslMechanism.None ? null : new(options.Sasl, options.ConnectTimeout, _inbox);
-        _driver = new(_session, Publisher, _connector, _requests, new(options.Credentials), sasl, time, log, metrics);
+        _driver = new(_session, Publisher, _connector, _requests, new(options.Credentials), time, log, metrics) { Sasl = sasl };
         _advances = time.OnAdvance(_wake.Wake);
     }
 

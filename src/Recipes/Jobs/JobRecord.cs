@@ -10,24 +10,24 @@ namespace Coordination.Recipes;
 /// <param name="Runs">The latest attempts, newest first. Only the first can be running.</param>
 /// <param name="TimeZone">The time zone of the schedule.</param>
 /// <param name="Next">The next occurrence, or null if the job is paused or has yet to be scheduled.</param>
-/// <param name="Last">The latest occurrence that was started or skipped. It never decreases, even if the servers' clock does.</param>
-/// <param name="Triggered">Whether a manual run is waiting.</param>
-/// <param name="Losses">How many attempts of the latest run's occurrence were lost.</param>
 internal sealed record JobRecord(
-    int Version,
-    string Schedule,
-    IReadOnlyList<ScheduledJobRun> Runs,
-    string? TimeZone = null,
-    DateTimeOffset? Next = null,
-    DateTimeOffset? Last = null,
-    bool Paused = false,
-    bool Triggered = false,
-    int Losses = 0)
+    int Version, string Schedule, IReadOnlyList<ScheduledJobRun> Runs, string? TimeZone = null, DateTimeOffset? Next = null)
 {
     public const int CurrentVersion = 1;
 
     private const int MaxRuns = 10;
     private const int MaxTextLength = 300;
+
+    /// <summary>The latest occurrence that was started or skipped. It never decreases, even if the servers' clock does.</summary>
+    public DateTimeOffset? Last { get; init; }
+
+    public bool Paused { get; init; }
+
+    /// <summary>Whether a manual run is waiting.</summary>
+    public bool Triggered { get; init; }
+
+    /// <summary>How many attempts of the latest run's occurrence were lost.</summary>
+    public int Losses { get; init; }
 
     /// <exception cref="InvalidDataException">The data is not a record in the current format.</exception>
     public static JobRecord Parse(Znode znode)

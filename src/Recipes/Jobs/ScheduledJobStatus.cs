@@ -43,19 +43,18 @@ public sealed record ScheduledJobStatus(ZnodePath Path)
 /// <param name="Instance">The identity of the instance, by default its host name and process ID.</param>
 /// <param name="FencingToken">The fencing token of the attempt.</param>
 /// <param name="Outcome">How the attempt ended.</param>
-/// <param name="IsManual">Whether the run was triggered manually.</param>
-/// <param name="Duration">How long the attempt took, or <see langword="null"/> if it is running or was lost.</param>
-/// <param name="Error">The type and the start of the message of the exception, if the attempt failed.</param>
 public sealed record ScheduledJobRun(
-    DateTimeOffset ScheduledTime,
-    int Attempt,
-    DateTimeOffset StartTime,
-    string Instance,
-    long FencingToken,
-    ScheduledJobOutcome Outcome,
-    bool IsManual = false,
-    TimeSpan? Duration = null,
-    string? Error = null);
+    DateTimeOffset ScheduledTime, int Attempt, DateTimeOffset StartTime, string Instance, long FencingToken, ScheduledJobOutcome Outcome)
+{
+    /// <summary>Gets a value that indicates whether the run was triggered manually.</summary>
+    public bool IsManual { get; init; }
+
+    /// <summary>Gets how long the attempt took, or <see langword="null"/> if it is running or was lost.</summary>
+    public TimeSpan? Duration { get; init; }
+
+    /// <summary>Gets the type and the start of the message of the exception, if the attempt failed.</summary>
+    public string? Error { get; init; }
+}
 
 /// <summary>Specifies how an attempt of a scheduled job ended.</summary>
 public enum ScheduledJobOutcome
