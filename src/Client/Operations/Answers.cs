@@ -2,11 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Error codes that are expected results of a call, and so do not count as errors in spans and metrics.</summary>
+/// <summary>The error codes that a call expects as normal results. They do not count as errors in spans and metrics.</summary>
 [Flags]
 internal enum Answers
 {
-    /// <summary>Only success is expected.</summary>
     None = 0,
 
     /// <summary>The znode or its parent does not exist.</summary>
@@ -22,7 +21,6 @@ internal enum Answers
     Unknown = 8,
 }
 
-/// <summary>Extension methods for <see cref="Answers"/>.</summary>
 internal static class AnswersExtensions
 {
     /// <summary>Whether the server's error code is one of the expected results. Success always is.</summary>

@@ -8,7 +8,7 @@ internal static class AtomicCreate
     /// <summary>The size of the transaction grows with the square of the number of parents.</summary>
     private const int MaxParents = 128;
 
-    /// <summary>Whether the options ask for nothing that a transaction cannot do.</summary>
+    /// <summary>Whether a transaction supports all of the options.</summary>
     public static bool Supports(CreateOptions options) =>
         options is { PersistentParents: true, Kind: CreateKind.Persistent, TimeToLive: null, ListSiblings: false };
 

@@ -12,8 +12,6 @@ internal sealed class CallRetry
 {
     private readonly ResiliencePipeline _pipeline;
 
-    /// <summary>Builds the pipeline.</summary>
-    /// <param name="configure">The application's pipeline configuration.</param>
     public CallRetry(Action<ResiliencePipelineBuilder> configure, TimeProvider time)
     {
         var builder = new ResiliencePipelineBuilder { TimeProvider = time };

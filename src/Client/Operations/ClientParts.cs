@@ -59,7 +59,7 @@ internal sealed class ClientParts
     {
         if (Operations.Paths.IsChroot(path))
         {
-            // Callers that create the chroot ignore the exception, and rely on its data and ACL.
+            // Apply the data and ACL before throwing: callers that create the chroot ignore the exception and rely on both.
             await ChrootCreator.EnsureAsync(Operations, data, options, cancellationToken);
             throw new ZnodeExistsException(path);
         }

@@ -13,7 +13,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseWhileRefused = TimeSpan.FromSeconds(1);
 
-    /// <summary>The latest rejected delete for each path and version. Only that one keeps retrying.</summary>
+    /// <summary>The latest rejected delete for each path and version. Earlier ones stop retrying.</summary>
     private readonly ConcurrentDictionary<(ZnodePath Path, int? Version), object> _refused = new();
 
     /// <summary>The prefixes that remain to be searched for, by parent, for each running search. Lock the dictionary to use it.</summary>
@@ -42,8 +42,8 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
         {
-            // Full disks or a lost quorum can last, so the caller gets the error and the delete continues in the background. It targets the
-            // znode that exists now, not one that the caller creates later. Without a quorum, the current state has not been read.
+            // A full disk or a lost quorum can last, so report the error and continue in the background. The delete must target the znode
+            // that exists now, not one that the caller creates later. Without a quorum, the client cannot read the current state.
             if (publisher.State != SessionState.ConnectedReadOnly)
                 seen = Now;
             GoOn(path, version, seen, owner with { MayHaveMadeAnother = true });
@@ -184,10 +184,10 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// After an outage, the path may hold another client's znode. The target is no newer than the state this client had seen, or belongs to
-    /// its session (the create's reply was lost). So only a delete that is sent immediately skips the check, and no request outlives its
-    /// session. After the servers' data is replaced, only the session identifies the target. If it survived, a released lock's znode must
-    /// still be deleted.
+    /// After an outage, the path may hold another client's znode. So only a delete that is sent immediately skips the identity check, and
+    /// no request is carried into another session. The znode is the target if it is no newer than the state this client had seen, or if
+    /// this session owns it (the create's response was lost). After the servers' data is replaced, only the owner identifies the target: if
+    /// the session survived, a released lock's znode must still be deleted.
     /// </summary>
     private async Task<bool> DeleteAsync(ZnodePath path, int? version, Sight seen, Owner owner, bool goesOutAtOnce)
     {

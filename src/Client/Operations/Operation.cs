@@ -14,18 +14,13 @@ internal static class Operation
         _ => "create",
     };
 
-    /// <summary>Reads several znodes in one request.</summary>
     public const string GetMany = "get many";
 
-    /// <summary>Counts a znode's descendants.</summary>
     public const string CountDescendants = "count descendants";
 
-    /// <summary>Lists the session's ephemeral znodes.</summary>
     public const string GetEphemerals = "get ephemerals";
 
-    /// <summary>Lists the connection's identities.</summary>
     public const string WhoAmI = "who am i";
 
-    /// <summary>Changes the ensemble's members.</summary>
     public const string Reconfigure = "reconfigure";
 }

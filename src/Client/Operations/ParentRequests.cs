@@ -24,7 +24,7 @@ internal sealed class CreateParentRequest(
 
     public override void Fail(RequestFailure failure, string detail)
     {
-        // Without a response the client cannot know who created the container, so it leaves the container to the server.
+        // Without a response, the client cannot know whether it created the container, so it must not delete it.
     }
 }
 
@@ -47,6 +47,6 @@ internal sealed class StatRequest(string serverPath) : PendingRequest(OpCode.Exi
 
     public override void Fail(RequestFailure failure, string detail)
     {
-        // A later sweep reads it again.
+        // The next sweep repeats the read.
     }
 }

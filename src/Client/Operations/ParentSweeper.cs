@@ -90,7 +90,7 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
             await SendAsync(Requests.Sync("/", ZnodePath.Root), cancellationToken);
             synced?.Invoke();
 
-            // The deepest level goes first, which empties the level above it.
+            // Delete the deepest level first, because that empties the level above it.
             foreach (IGrouping<int, OwnedParent> level in due
                 .GroupBy(static parent => parent.Path.Value.AsSpan().Count('/')).OrderByDescending(static level => level.Key))
             {
@@ -101,7 +101,7 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException or ObjectDisposedException)
         {
-            // The remaining parents become due again. If the client has closed, the server deletes them.
+            // The next sweep checks the remaining parents. If the client has closed, the server deletes them.
         }
     }
 

@@ -9,7 +9,9 @@ internal sealed class PathMap(string chroot)
     /// <summary>The chroot; empty for none.</summary>
     public string Chroot { get; } = chroot;
 
-    /// <summary>Determines whether a path stands for the chroot, which behaves as if it existed even when the server does not have it.</summary>
+    /// <summary>
+    /// Whether a path is the root of a client with a chroot. That root appears to exist even if the server does not have it.
+    /// </summary>
     /// <param name="path">The application's path.</param>
     /// <returns>True for the root of a client that has a chroot.</returns>
     public bool IsChroot(ZnodePath path) => Chroot.Length > 0 && path.IsRoot;
@@ -24,7 +26,6 @@ internal sealed class PathMap(string chroot)
     /// <returns>An empty znode for the chroot, and null for every other path.</returns>
     public Znode? Missing(ZnodePath path) => IsChroot(path) ? new(path, default, default) : null;
 
-    /// <summary>Converts an application path to the server's path.</summary>
     public string ToServer(ZnodePath path) => Chroot.Length == 0 ? path.Value : path.IsRoot ? Chroot : Chroot + path.Value;
 
     /// <summary>Converts a server path to the application's path. A path outside the chroot is returned unchanged.</summary>

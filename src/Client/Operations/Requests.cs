@@ -59,26 +59,20 @@ internal static class Requests
     public static Call<GetChildren2Request, GetChildren2Response> Children(string serverPath, ZnodePath path) =>
         new(OpCode.GetChildren2, BreakRule.Resend, new(serverPath, Watch: false), path);
 
-    /// <summary>Builds a request that counts descendants.</summary>
     public static Call<GetAllChildrenNumberRequest, GetAllChildrenNumberResponse> CountDescendants(string serverPath, ZnodePath path) =>
         new(OpCode.GetAllChildrenNumber, BreakRule.Resend, new(serverPath), path);
 
-    /// <summary>Builds a request that lists the session's ephemeral znodes.</summary>
     public static Call<GetEphemeralsRequest, GetEphemeralsResponse> Ephemerals(string serverPrefix, ZnodePath path) =>
         new(OpCode.GetEphemerals, BreakRule.Resend, new(serverPrefix), path);
 
-    /// <summary>Builds a request that lists the connection's identities.</summary>
     public static Call<EmptyRecord, WhoAmIResponse> WhoAmI() => new(OpCode.WhoAmI, BreakRule.Resend, default, null);
 
-    /// <summary>Builds a request that performs several reads.</summary>
     public static Call<MultiRequest, MultiResponse> MultiRead(MultiRequest request) =>
         new(OpCode.MultiRead, BreakRule.Resend, request, null);
 
-    /// <summary>Builds a request that reads the ACL.</summary>
     public static Call<GetAclRequest, GetAclResponse> GetAcl(string serverPath, ZnodePath path) =>
         new(OpCode.GetAcl, BreakRule.Resend, new(serverPath), path);
 
-    /// <summary>Builds a sync request.</summary>
     public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
         new(OpCode.Sync, BreakRule.Resend, new(serverPath), path);
 

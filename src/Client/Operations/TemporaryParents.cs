@@ -18,8 +18,8 @@ internal sealed class TemporaryParents
     /// <summary>The idle time for a parent that other clients have used. Some libraries expect it to remain between uses.</summary>
     public const long SharedIdleTime = 10_000;
 
-    // A parent is assumed to exist for half the time after which a client might delete it. One that cannot be created is assumed to exist
-    // for much longer, because each denied attempt appears in the server's audit log.
+    // How long a parent is assumed to exist: half the time after which a client might delete it. A parent that cannot be created is assumed
+    // to exist for much longer, because each denied attempt appears in the server's audit log.
     private const long OwnTrust = IdleTime / 2;
     private const long SharedTrust = SharedIdleTime / 2;
     private const long DeniedTrust = 600_000;
@@ -82,7 +82,9 @@ internal sealed class TemporaryParents
         }
     }
 
-    /// <summary>Returns the parents to check now, and forgets outdated ones. A parent that stays is returned less and less often.</summary>
+    /// <summary>
+    /// Returns the parents to check now, and forgets outdated ones. A parent that is still in use is checked at growing intervals.
+    /// </summary>
     /// <param name="isClosing">Whether the client is closing, so that no parent is worth keeping for its next use.</param>
     public List<OwnedParent> TakeDue(long now, bool isClosing)
     {
@@ -110,7 +112,7 @@ internal sealed class TemporaryParents
     /// <summary>Decides from a fresh stat, which is null if the znode is gone, whether to delete a parent.</summary>
     public bool ShouldDelete(OwnedParent owned, ZnodeStat? stat, long now)
     {
-        // A znode that was replaced, or that was given data or another ACL, is no longer only a parent of this client's.
+        // Keep a znode that was replaced or was given data or another ACL, because it now has another use.
         if (stat is not { Version: 0, Aversion: 0 } current || current.Czxid != owned.Czxid)
         {
             Forget(owned);

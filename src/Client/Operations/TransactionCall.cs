@@ -14,7 +14,7 @@ internal sealed class TransactionCall(MultiRequest body) : Call<MultiRequest, Mu
         var newest = OpCode.Multi;
         foreach (MultiOperation operation in request.Operations)
         {
-            // The codes of the three creates ascend in the order in which servers introduced them.
+            // Among the three create operations, a higher code requires a newer server.
             if (operation.Type is OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl && operation.Type > newest)
                 newest = operation.Type;
         }

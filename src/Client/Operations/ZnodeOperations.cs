@@ -20,13 +20,10 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     /// <summary>The parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>.</summary>
     public TemporaryParents Parents { get; } = new();
 
-    /// <summary>The session's I/O loop.</summary>
     public SessionLoop Loop => loop;
 
-    /// <summary>Translates paths for the chroot.</summary>
     public PathMap Paths => paths;
 
-    /// <summary>Chooses the ACLs of new znodes.</summary>
     public AccessLists Access => access;
 
     /// <summary>
@@ -47,7 +44,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         AwaitedRequest<Reply<Create2Response>> create =
             Requests.Create(paths.ToServer(path), data, options, access.For(path, options.Acl), path, list);
 
-        // A retry goes without parents, so that it shows which of the operations a server does not support.
+        // A retry omits the parents, so that its error shows which operation the server does not support.
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
@@ -98,7 +95,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         };
     }
 
-    /// <summary>Lists children.</summary>
     public async ValueTask<ZnodeChildren> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<GetChildren2Response> reply =
@@ -111,7 +107,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         return new(path, SortedNames(reply.Body.Children), reply.Body.Stat);
     }
 
-    /// <summary>Replaces data.</summary>
     public async ValueTask<ZnodeStat> SetAsync(ZnodePath path, byte[] data, int? expectedVersion, CancellationToken cancellationToken)
     {
         Reply<SetDataResponse> reply =
@@ -158,7 +153,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         };
     }
 
-    /// <summary>Reads the ACL.</summary>
     public async ValueTask<ZnodeAcl> GetAclAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<GetAclResponse> reply = await SendAsync("get acl", path, Requests.GetAcl(paths.ToServer(path), path), cancellationToken);
@@ -167,7 +161,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         return reply.Error == ErrorCode.Ok ? new(path, reply.Body.Acl ?? [], reply.Body.Stat) : throw Refusal.Of(reply.Error, "get acl", path);
     }
 
-    /// <summary>Replaces the ACL.</summary>
     public async ValueTask<ZnodeStat> SetAclAsync(ZnodePath path, IReadOnlyList<Acl> acl, int? expectedVersion, CancellationToken cancellationToken)
     {
         Reply<SetAclResponse> reply =
@@ -194,7 +187,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         return reply.Error == ErrorCode.Ok ? reply.Body.Data : throw Refusal.Of(reply.Error, Operation.Reconfigure, path);
     }
 
-    /// <summary>Commits a transaction.</summary>
     public async ValueTask<MultiResponse> MultiAsync(MultiRequest request, CancellationToken cancellationToken)
     {
         Reply<MultiResponse> reply = await SendAsync("transaction", ZnodePath.Root, new TransactionCall(request), cancellationToken);
@@ -222,7 +214,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         return sorted;
     }
 
-    /// <summary>Returns the create with the requests that go with it, or null if there are none.</summary>
+    /// <summary>Groups a create with its parent creates and its listing. Returns null if it has neither.</summary>
     private PendingRequest[]? GroupOf(PendingRequest create, SiblingsCall? list, ZnodePath parent, ZnodePath? kept)
     {
         int levels = kept is null || Parents.ContainersUnknown || parent.Value.Length > MaxPipelinedPath
@@ -306,7 +298,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         return await Task.WhenAll(asked.Select(path => TryGetAsync(path, cancellationToken).AsTask()));
     }
 
-    /// <summary>Counts descendants.</summary>
     public async ValueTask<int> CountDescendantsAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<GetAllChildrenNumberResponse> reply =
@@ -316,7 +307,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         return reply.Error == ErrorCode.Ok ? reply.Body.Total : throw Refusal.Of(reply.Error, Operation.CountDescendants, path);
     }
 
-    /// <summary>Lists the session's ephemeral znodes.</summary>
     public async ValueTask<IReadOnlyList<ZnodePath>> GetEphemeralsAsync(ZnodePath root, CancellationToken cancellationToken)
     {
         string prefix = paths.ToServer(root);
@@ -336,7 +326,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         ];
     }
 
-    /// <summary>Lists the connection's identities.</summary>
     public async ValueTask<IReadOnlyList<ClientInfo>> WhoAmIAsync(CancellationToken cancellationToken)
     {
         Reply<WhoAmIResponse> reply = await SendAsync(Operation.WhoAmI, ZnodePath.Root, Requests.WhoAmI(), cancellationToken);

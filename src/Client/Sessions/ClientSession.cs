@@ -5,13 +5,11 @@ namespace Coordination.Client;
 /// <summary>What to send to keep the session alive.</summary>
 internal enum Heartbeat
 {
-    /// <summary>Nothing is due.</summary>
     None,
 
-    /// <summary>A ping.</summary>
     Ping,
 
-    /// <summary>A request that only a quorum can answer.</summary>
+    /// <summary>A request that needs a quorum.</summary>
     Quorum,
 }
 
@@ -65,7 +63,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     /// <summary>Whether any caller, such as a lock holder, depends on the session.</summary>
     public bool Held { get; private set; }
 
-    /// <summary>What callers need from the session.</summary>
     public SessionDemand Demand { get; private set; }
 
     private bool MayBeReadOnly => allowReadOnly && Id == 0;
@@ -111,7 +108,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         if (response.TimeoutMilliseconds <= 0 || response.SessionId == 0 || (Id != 0 && response.SessionId != Id))
             return HandshakeResult.Refused;
 
-        // Close the set-aside session first, so that its ephemerals never coexist with new ones. The empty new session just expires.
+        // Close the old session first, so that its ephemerals never coexist with new ones. The unused new session expires on its own.
         if (Id == 0 && response.ReadOnly != true && _left is { } left)
         {
             (Id, _password) = left;
@@ -154,8 +151,8 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     {
         _lastSent = now;
 
-        // The first write of a hold replaces a quorum heartbeat. Later writes, and those that waited for a new connection, do not postpone
-        // one, because a server with a full disk rejects them without proving a quorum.
+        // The first write after a hold begins replaces the quorum heartbeat. Later writes, and writes that waited for a new connection, do
+        // not postpone the heartbeat, because a server with a full disk rejects them without consulting a quorum.
         if (needsQuorum && _writeWillDo)
             ProbeSent(now);
     }
@@ -226,7 +223,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
     /// <summary>
     /// Handles a failed attempt on every server. A server without a quorum rejects clients that have a session, even one to be closed, so a
-    /// client that allows read-only mode sets its session aside until it finds a quorum. Timeouts alone do not cause this.
+    /// client that allows read-only mode omits its session from handshakes until it finds a quorum. Timeouts alone do not cause this.
     /// </summary>
     public void SearchFailed()
     {
@@ -242,7 +239,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         Ended();
     }
 
-    /// <summary>Makes no handshake until the servers have had time to expire the lost session, which they do within a tick of its timeout.</summary>
+    /// <summary>
+    /// Postpones handshakes until the servers have expired the lost session, which takes at most its timeout plus one tick.
+    /// </summary>
     public void LetExpire(TimeSpan now) => MayCloseOldAt = now + (Timeout * 1.5);
 
     /// <summary>

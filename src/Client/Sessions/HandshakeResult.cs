@@ -1,6 +1,5 @@
 namespace Coordination.Client;
 
-/// <summary>The outcome of a handshake.</summary>
 internal enum HandshakeResult
 {
     /// <summary>The server created a new session.</summary>
@@ -12,7 +11,7 @@ internal enum HandshakeResult
     /// <summary>Attached to a session that is presumed lost. Close it and connect again.</summary>
     AttachedToClose,
 
-    /// <summary>The server has a quorum, so the session that was set aside must be closed before a new one starts.</summary>
+    /// <summary>The server has a quorum, so the client must close its old, lost session before it starts a new one.</summary>
     LeftOneFirst,
 
     /// <summary>The server no longer knows the session.</summary>

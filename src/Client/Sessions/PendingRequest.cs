@@ -18,7 +18,7 @@ internal enum RequestFailure
     /// <summary>No connection was available within the operation timeout.</summary>
     Unavailable,
 
-    /// <summary>It was sent and the connection broke.</summary>
+    /// <summary>The connection was lost after the request was sent.</summary>
     OutcomeUnknown,
 
     /// <summary>The client is closed.</summary>
@@ -34,7 +34,6 @@ internal enum RequestFailure
 /// <summary>A request that is waiting to be sent or waiting for its response.</summary>
 internal abstract class PendingRequest(OpCode type, BreakRule breakRule)
 {
-    /// <summary>The operation.</summary>
     public OpCode Type { get; } = type;
 
     /// <summary>The operation that the server must support. For a transaction, this can be one of the operations in it.</summary>

@@ -13,7 +13,6 @@ internal sealed class PendingRequests
     private readonly Queue<TimeSpan> _pings = new();
     private int _lastXid;
 
-    /// <summary>The number of requests in flight.</summary>
     public int Count => _inFlight.Count;
 
     /// <summary>The requests in flight, oldest first.</summary>

@@ -22,7 +22,7 @@ internal sealed class QuorumInquiry(SessionLoop loop, TimeSpan? maxAge)
     {
         lock (_gate)
         {
-            // Order matters: once the last check is seen as complete, its confirmation is visible here.
+            // Read in this order: if the last check is complete, its confirmation is already visible.
             if (_question is { Answered.IsCompleted: false } asked)
                 return asked.Answered;
             if (loop.Publisher.WasConfirmedWithin(within ?? MaxAge))

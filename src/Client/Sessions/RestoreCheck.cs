@@ -3,9 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Finds out whether the servers were restored from a backup between two sessions. A restore raises the zxid, so it does not look like lost
-/// data. The first restore shows in the epoch of any response. After that, a restore looks like an election, and only the age of the
-/// ensemble's identity tells them apart.
+/// Detects whether the servers were restored from a backup between two sessions. A restore raises the zxid, so it does not look like lost
+/// data. The epoch of any response reveals an ensemble's first restore. Later restores look like elections, so the client also checks when
+/// the ensemble's identity znode was written.
 /// </summary>
 internal sealed class RestoreCheck
 {
@@ -17,7 +17,7 @@ internal sealed class RestoreCheck
     /// <summary>Whether the client must read the identity's znode.</summary>
     public bool NeedsIdentity => _seenBefore.Epoch >= RestoredHistory.FirstEpoch;
 
-    /// <summary>A session has been created. A check that an earlier session did not complete continues.</summary>
+    /// <summary>Starts a check for a new session, or continues the check that an earlier session did not complete.</summary>
     /// <param name="seen">The latest zxid that the client saw before, or 0.</param>
     public void SessionCreated(long seen)
     {
@@ -28,7 +28,7 @@ internal sealed class RestoreCheck
     /// <summary>Returns whether the zxid of a response proves a restore. A response without a zxid leaves the check pending.</summary>
     public bool Responded(long zxid) => zxid > 0 && Conclude(new Zxid(zxid).Epoch >= RestoredHistory.FirstEpoch);
 
-    /// <summary>Returns whether the identity was chosen after everything that the client had seen.</summary>
+    /// <summary>Returns whether the ensemble's identity is newer than all state that the client had seen, which proves a restore.</summary>
     /// <param name="identity">The stat of its znode, or null if it cannot be read.</param>
     public bool IdentityRead(ZnodeStat? identity) =>
         Conclude(NeedsIdentity && identity is { Version: RestoredHistory.IdentityVersion } stat && stat.Mzxid > _seenBefore.Value);

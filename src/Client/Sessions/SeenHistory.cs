@@ -2,7 +2,7 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Tracks the latest state that the client has seen. A server with older state closes the connection, so reads never go back in time. If
-/// all servers keep doing so, their data was replaced, and the client starts over.
+/// all servers keep closing it, their data was replaced, and the client starts again from zxid 0.
 /// </summary>
 /// <param name="patience">How long servers may reject handshakes before the client offers zxid 0.</param>
 internal sealed class SeenHistory(TimeSpan patience)
@@ -46,7 +46,7 @@ internal sealed class SeenHistory(TimeSpan patience)
     /// <summary>Records that a pass over all servers failed to connect.</summary>
     public void PassFailed() => (_offersZero, _isZeroDue) = (_isZeroDue && !_offersZero, false);
 
-    /// <summary>A server answered the handshake.</summary>
+    /// <summary>Records that a server responded to the handshake.</summary>
     public void HandshakeAnswered()
     {
         if (_offersZero)
@@ -56,15 +56,15 @@ internal sealed class SeenHistory(TimeSpan patience)
         _refusedSince = null;
     }
 
-    /// <summary>A server has created a session.</summary>
+    /// <summary>Records that a server created a session.</summary>
     public void SessionCreated() => Restore.SessionCreated(Math.Max(LastZxid, ToCompare));
 
     /// <summary>Records the zxid of a response. A value below 1 means that the response has no zxid.</summary>
     public void Answered(long zxid) => LastZxid = Math.Max(LastZxid, zxid);
 
     /// <summary>
-    /// Returns whether the server lacks state that this client has seen, judged by the first response after a handshake that offered 0. If
-    /// it does not, it was only unreachable, for example behind a proxy that accepted connections and closed them.
+    /// Returns whether the server lacks state that this client has seen, based on the first response after a handshake with zxid 0. If it
+    /// lacks nothing, it was only unreachable, for example behind a proxy that accepted connections and closed them.
     /// </summary>
     public bool IsAheadOf(long zxid)
     {

@@ -18,8 +18,8 @@ internal sealed class SessionReservation : ISessionReservation
 
     public IDisposable? TryHold()
     {
-        // A holder's own confirmation is up to one heartbeat old. A slow quorum could never meet that limit, so a confirmation that was
-        // just requested gets as long as any response.
+        // Accept a confirmation up to one heartbeat old, as a holder would have. A slow quorum could never meet that limit, so a
+        // confirmation that was just requested may be as old as the response timeout.
         TimeSpan maxAge = _wasJustConfirmed ? ClientSession.ReplyTimeoutFor(Timeout) : ClientSession.HeartbeatIntervalFor(Timeout);
         _wasJustConfirmed = false;
         if (!_loop.Publisher.WasConfirmedWithin(maxAge))
@@ -42,7 +42,7 @@ internal sealed class SessionReservation : ISessionReservation
         if (answer != QuorumAnswer.Refused)
             return;
 
-        // The caller blocks everyone after it in its queue. If the server keeps refusing, the deadline must end the session.
+        // The caller blocks all later waiters. Hold the session, so that its deadline ends it if the server keeps rejecting the request.
         _heldSinceRefusal ??= new(_loop, SessionDemand.Held);
         throw new CoordinationException(
             ErrorCode.NotReadOnly, "The server refused to confirm the session. Its disk may be full, or it may be overloaded.");

@@ -87,7 +87,7 @@ internal sealed class WatchRegistry
         return true;
     }
 
-    /// <summary>The server has set a recursive watch.</summary>
+    /// <summary>Records that the server has set a recursive watch on a server path.</summary>
     /// <param name="path">The path on the server.</param>
     public void RecursiveAccepted(string path)
     {
@@ -96,7 +96,9 @@ internal sealed class WatchRegistry
             entry.Arming = Arming.Present;
     }
 
-    /// <summary>The server rejected the recursive watch. The path's listeners must read again and request their own watches.</summary>
+    /// <summary>
+    /// Records that the server rejected a recursive watch. The path's listeners must read again and request their own watches.
+    /// </summary>
     /// <param name="path">The path on the server.</param>
     public void RecursiveRefused(string path) => Disarm(path);
 
@@ -141,7 +143,7 @@ internal sealed class WatchRegistry
     /// <summary>Notifies the listeners that the connection is lost, and with it every watch on the server.</summary>
     public void Suspended()
     {
-        // These requests are resent. If their watches were also restored, an old server would close the connection before rejecting them.
+        // Recursive watches in flight are resent, not restored: restoring one would make an old server close the connection.
         foreach (Entry entry in _recursive.Values)
         {
             if (entry.Arming == Arming.UnderWay)

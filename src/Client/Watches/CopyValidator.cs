@@ -4,18 +4,20 @@ namespace Coordination.Client;
 
 /// <summary>Finds the znodes of a local copy that are still current after a reconnect, by comparing stats.</summary>
 /// <remarks>
-/// <para>Within one history, equal czxid and mzxid prove that a znode is the same and has the same value. Replaced data reuses zxids, so
-/// nothing is current after a history reset. The times are compared too, for a replacement that the client could not detect.</para>
-/// <para>Parents are checked before their children. A current child existed from when it was copied until its own check, and so also at
-/// its parent's check. If the parent's stat counts as many children as are current, there are no others, and no listing is needed.</para>
-/// <para><c>setWatches</c> could make Apache do the comparison. But it would leave up to two watches per znode and client on the server,
-/// which only one request per watch can remove, and it does not report changed ACLs.</para>
+/// <para>Unless the servers' data was replaced, equal czxid and mzxid prove that a znode is the same and has the same value. Replaced data
+/// reuses zxids, so nothing is current after a history reset. The times are compared too, for a replacement that the client could not
+/// detect.</para> <para>Parents are checked before their children. A current child existed from when it was copied until its own check, and
+/// so also at its parent's check. If the parent's stat counts as many children as are current, there are no others, and no listing is
+/// needed.</para> <para><c>setWatches</c> could make Apache do the comparison. But it would leave up to two watches per znode and client on
+/// the server, which only one request per watch can remove, and it does not report changed ACLs.</para>
 /// </remarks>
 internal sealed class CopyValidator(ZnodeOperations operations)
 {
     private const int BatchSize = 128;
 
-    /// <summary>If the server does not omit values, a value larger than this is not worth receiving to save a request.</summary>
+    /// <summary>
+    /// The largest value to check in a batch if the server cannot omit values. A larger one costs more than a separate request.
+    /// </summary>
     private const int MaxBatchedValue = 1024;
 
     private const int BatchPauseMilliseconds = 60_000;
@@ -27,7 +29,7 @@ internal sealed class CopyValidator(ZnodeOperations operations)
 
     private long _noBatchesUntil = long.MinValue;
 
-    /// <summary>Identifies the servers' history. Read it before reading the znodes of a copy.</summary>
+    /// <summary>A counter that changes whenever the servers' data is replaced. Read it before reading the znodes of a copy.</summary>
     public int History => operations.Loop.Publisher.HistoryResets;
 
     /// <summary>Returns the znodes that are readable and unchanged, each with its current stat.</summary>

@@ -90,7 +90,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
 
     private static void ReleaseNotInline(object? wait) => NoInlineContext.Complete(static wait => wait.Release(), (DeletionWait)wait!);
 
-    // Continuations deliberately run inline on the releasing thread, as in AwaitedRequest.
+    // Continuations run inline on the thread that completes the wait, which saves a thread switch. AwaitedRequest does the same.
     private static TaskCompletionSource ContinuedWhereReleased() => new(TaskCreationOptions.None);
 
     private async ValueTask<SessionInfo> SessionAsync(CancellationToken cancellationToken)
@@ -109,7 +109,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         }
         catch (ConnectionUnavailableException)
         {
-            // The next connection wakes this wait.
+            // The reconnect signals this wait, which then reads again.
             return true;
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp && _czxid is not null)

@@ -12,7 +12,6 @@ internal sealed class TreeCopy
     /// </summary>
     private readonly SortedSet<string> _order = new(StringComparer.Ordinal);
 
-    /// <summary>The number of znodes.</summary>
     public int Count => _znodes.Count;
 
     /// <summary>The znodes, in no particular order.</summary>
@@ -28,7 +27,6 @@ internal sealed class TreeCopy
     /// <summary>Determines whether a znode is a root that was never written. A missing chroot and a new one both look like this.</summary>
     public static bool IsBlankRoot(Znode? znode) => znode is { Path.IsRoot: true, Stat.Version: 0, Data.IsEmpty: true };
 
-    /// <summary>Whether the copy has a znode at this path.</summary>
     public bool Contains(ZnodePath path) => _znodes.ContainsKey(path);
 
     /// <summary>Replaces the copy with a new read of the whole subtree, and reports the differences.</summary>

@@ -39,7 +39,6 @@ internal sealed class TreeWatch : WatchPump
         _reader = new(reads, root, _maxDepth);
     }
 
-    /// <summary>Starts the watch.</summary>
     public void Start()
     {
         _reads.Add(WatchKind.Recursive, _root, this);
@@ -148,7 +147,7 @@ internal sealed class TreeWatch : WatchPump
 
     private async ValueTask ReadAllAsync(CancellationToken cancellationToken)
     {
-        // Keep the gap open until the read succeeds, so that a failure repeats the full read instead of reading single paths.
+        // _gap stays set until the read succeeds, so that a failure repeats the full read instead of reading single paths.
         bool first = !_initialized;
         _gap |= !first;
         int history = _reads.Validator.History;

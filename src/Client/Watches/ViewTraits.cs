@@ -14,7 +14,6 @@ internal abstract class ViewTraits<TView>
     /// <summary>Whether two views show the same state.</summary>
     public abstract bool SameState(TView left, TView right);
 
-    /// <summary>The view's freshness.</summary>
     public abstract Freshness FreshnessOf(TView view);
 
     /// <summary>Returns a copy of the view with the given freshness.</summary>
@@ -27,10 +26,8 @@ internal abstract class ViewTraits<TView>
     protected static (long Czxid, long Ctime) IdentityOf(ZnodePath path, ZnodeStat stat) => path.IsRoot ? default : (stat.Czxid, stat.Ctime);
 }
 
-/// <summary>Views of a znode.</summary>
 internal sealed class ZnodeViewTraits : ViewTraits<ZnodeView>
 {
-    /// <summary>The shared instance.</summary>
     public static readonly ZnodeViewTraits Instance = new();
 
     /// <inheritdoc/>
@@ -52,10 +49,8 @@ internal sealed class ZnodeViewTraits : ViewTraits<ZnodeView>
     public override ZnodeView Absent(ZnodeView view) => view with { Current = null };
 }
 
-/// <summary>Views of children.</summary>
 internal sealed class ChildrenViewTraits : ViewTraits<ChildrenView>
 {
-    /// <summary>The shared instance.</summary>
     public static readonly ChildrenViewTraits Instance = new();
 
     /// <inheritdoc/>

@@ -17,7 +17,6 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     private Exception? _error;
     private bool _gap;
 
-    /// <summary>Starts the watch.</summary>
     public void Start()
     {
         StartListening();
@@ -44,7 +43,6 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
         return delivery;
     }
 
-    /// <summary>Removes a subscriber.</summary>
     public void Remove(ViewDelivery<TView> delivery)
     {
         delivery.Stop();

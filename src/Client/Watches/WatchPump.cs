@@ -7,7 +7,6 @@ namespace Coordination.Client;
 [Flags]
 internal enum WatchSignals
 {
-    /// <summary>No notification is pending.</summary>
     None = 0,
 
     /// <summary>The watched state may have changed. Read it again.</summary>
@@ -35,7 +34,6 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     private bool _stopped;
     private bool _missed;
 
-    /// <summary>Whether the pump has ended.</summary>
     public bool HasEnded => Volatile.Read(ref _stopped);
 
     /// <inheritdoc/>
@@ -64,7 +62,7 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     {
         lock (_gate)
         {
-            // A suspension discards earlier signals, including a reconnect. A reconnect after a suspension ends the gap.
+            // A suspension discards earlier signals, including a reconnect. A later reconnect is added to the suspension.
             _signals = signals == WatchSignals.Suspended ? WatchSignals.Suspended : _signals | signals;
 
             // Cancel the step, or the stream would appear live while its reads wait for a connection. Callbacks run on the thread pool.
@@ -78,7 +76,6 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
         _ = Task.Run(RunAsync);
     }
 
-    /// <summary>Ends the pump.</summary>
     protected void StopPump() => Volatile.Write(ref _stopped, true);
 
     /// <summary>Processes the pending signals.</summary>

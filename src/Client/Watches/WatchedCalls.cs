@@ -71,10 +71,8 @@ internal sealed class AddRecursiveWatchCall(string serverPath, ZnodePath path) :
 /// <summary>Performs reads that set watches, and registers their listeners.</summary>
 internal sealed class WatchedReads(ZnodeOperations operations)
 {
-    /// <summary>The operations.</summary>
     public ZnodeOperations Operations => operations;
 
-    /// <summary>The session's I/O loop.</summary>
     public SessionLoop Loop => operations.Loop;
 
     /// <summary>Compares copies of subtrees with the server.</summary>
@@ -159,7 +157,7 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         if (!Loop.Watches.Remove(kind, serverPath, listener))
             return;
 
-        // Servers before 3.9 lack watcher type 5 and keep one mode per path. Any works on all versions, and one-shot listeners read again.
+        // Servers before 3.9 cannot remove only a recursive watch (type 5). Type Any works everywhere, and one-shot listeners read again.
         Loop.Send(InternalRequests.RemoveWatches(serverPath, kind switch
         {
             WatchKind.Data => WatcherType.Data,

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Creates locks and semaphores for one client.</summary>
 internal sealed class DistributedLockProvider(RecipeContext context, LockOptions options) : IDistributedLockProvider
 {
     private readonly ZnodePath _basePath = options.BasePath;

@@ -4,19 +4,18 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Waiters queue at an ordinary lock, the entry lock (<c>door</c>), so that only one at a time has a waiting lease. The layout is that of
-/// Curator's InterProcessSemaphoreV2: <c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c> and
+/// Waiters queue at an ordinary lock, the entry lock, so that only one at a time has a waiting lease. The layout is that of Curator's
+/// InterProcessSemaphoreV2: <c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c> and
 /// <c>&lt;path&gt;/leases/_c_&lt;uuid&gt;-lease-&lt;seq&gt;</c>.
 /// </summary>
 /// <remarks>
 /// Curator grants a lease if the total is within the limit. Here, its position must be within the limit. The rules are safe together,
 /// because both reject the last of too many holders. An attempt with a zero timeout can therefore skip the entry lock, and cannot fail just
-/// because that lock is held.
-/// <para>A caller that needs several leases holds the entry lock until it has them all. Only one waiter at a time has a partial set, so
-/// waiters cannot deadlock. Curator releases the entry lock after each lease, so two of its callers can.</para>
+/// because that lock is held. <para>A caller that needs several leases holds the entry lock until it has them all. Only one waiter at a
+/// time has a partial set, so waiters cannot deadlock. Curator releases the entry lock after each lease, so two of its callers can.</para>
 /// <para>If enough leases are free for a waiter and all those ahead of it, the waiter makes such an attempt and keeps its position in case
-/// the attempt fails. Only the entry lock's holder may wait with a lease: Curator counts waiting leases, and would wait for a later one
-/// that waits for Curator's.</para>
+/// the attempt fails. Only the entry lock's holder may wait with a lease: Curator counts waiting leases, so it and a later waiting lease
+/// would wait for each other.</para>
 /// </remarks>
 internal sealed class DistributedSemaphore : IDistributedSemaphore
 {
@@ -189,7 +188,8 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         {
             try
             {
-                // An attempt continues when the wait ends, because the caller would otherwise have to create the same leases again.
+                // An attempt that has started is completed even if the wait ends, because the caller would otherwise create the same leases
+                // again.
                 while (leases is null && await LeaseAdmission.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
                 {
                     leases = await WaitLimit.RunAsync(

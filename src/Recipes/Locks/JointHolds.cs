@@ -35,7 +35,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         if (holds.Length == 0 || !Array.TrueForAll(holds, static hold => hold.IsHeld))
             return false;
 
-        // A transaction's check proves nothing about a name that can be reused, so confirm each lock separately.
+        // A check operation cannot identify a znode whose name can be reused, so confirm each lock separately.
         if (Array.Exists(holds, static hold => hold.HolderPath is null))
             return await EachStandsAsync(holds, cancellationToken);
 
@@ -84,7 +84,6 @@ internal sealed class CompositeLockHandle(RecipeContext context, Hold[] holds) :
     public IReadOnlyList<IFenced> Holds { get; } = holds;
 }
 
-/// <summary>The public handle of several semaphore leases.</summary>
 internal sealed class SemaphoreLeases(RecipeContext context, Hold[] holds) : JointHolds(context, holds), IDistributedSemaphoreLeases
 {
     public IReadOnlyList<IDistributedSemaphoreHandle> Leases { get; } = [.. holds.Select(static hold => new SemaphoreHandle(hold))];

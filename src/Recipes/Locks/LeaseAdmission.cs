@@ -29,11 +29,11 @@ internal sealed class LeaseAdmission
     private readonly int _maxCount;
     private readonly Channel<bool> _signal = SignalChannel.Create();
 
-    // The client's entry in OfClients is the lock for the waiters.
+    // Guards the waiters. It is the client's entry in OfClients.
     private readonly object _gate;
     private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
 
-    // The last listing of the entry lock, without the znodes found absent since. No znode can join it ahead of a waiter.
+    // The last listing of the entry lock, without the znodes since found absent. New znodes can only join behind the waiters.
     private LinkedList<string> _queue = new();
     private volatile bool _isBlocked;
 
@@ -78,7 +78,7 @@ internal sealed class LeaseAdmission
         return !cancellationToken.IsCancellationRequested;
     }
 
-    /// <summary>Waiters of Curator and of earlier releases have no prefix and count as one.</summary>
+    /// <summary>The znodes of Curator and of earlier releases have no prefix, and each needs one lease.</summary>
     private static int CountOf(string name)
     {
         ReadOnlySpan<char> head = name.AsSpan(0, Math.Max(0, name.LastIndexOf(CountSuffix + "lock-", StringComparison.Ordinal)));
@@ -117,7 +117,7 @@ internal sealed class LeaseAdmission
             }
             catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
             {
-                // The waiters' own requests at the entry lock report or retry the failure.
+                // Ignored: each waiter's own requests to the entry lock report or retry the same failure.
             }
         }
     }

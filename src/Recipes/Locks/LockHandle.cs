@@ -3,7 +3,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The public handle of a lock.</summary>
 internal class LockHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedLockHandle)), IDistributedLockHandle
 {
     ZnodePath? IFenced.HolderPath => Checked.HolderPath;
@@ -13,7 +12,6 @@ internal class LockHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedLockH
     public long FencingToken => Checked.FencingToken;
 }
 
-/// <summary>The public handle of a write lock.</summary>
 internal sealed class WriteLockHandle(Hold hold, LockDowngrade downgrade) : LockHandle(hold), IDistributedWriteLockHandle
 {
     public async ValueTask<IDistributedLockHandle> DowngradeToReadLockAsync(CancellationToken cancellationToken = default)

@@ -24,7 +24,9 @@ public sealed class LockOptions
     /// </summary>
     public ContenderNaming Naming { get; set; }
 
-    /// <summary>Whether the lock belongs to another recipe, whose few fixed parents are left to the server.</summary>
+    /// <summary>
+    /// Whether the lock is part of another recipe. Such a lock has few parents, so the client lets the server delete them when empty.
+    /// </summary>
     private bool IsPart { get; init; }
 
     /// <summary>

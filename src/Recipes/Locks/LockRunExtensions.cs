@@ -96,7 +96,7 @@ public static class LockRunExtensions
         bool isLost;
         await using (handle)
         {
-            // A mocking library replaces the interface's default method with one that returns null.
+            // A mocked handle returns null from CreateLinkedTokenSource, because mocking libraries override default interface methods.
             using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken)
                 ?? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handle.HandleLostToken);
             try

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Maps names to paths, and warns once about a name with an empty segment. The mapping cannot ignore the extra slash, because processes
-/// that run a released version would no longer be excluded.
+/// Maps names to paths, and warns once about a name with an empty segment. The extra slash must stay significant: otherwise this version
+/// and a released one would lock different paths for the same name.
 /// </summary>
 internal sealed class NameMapper(ILogger logger)
 {

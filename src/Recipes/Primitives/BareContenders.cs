@@ -78,8 +78,8 @@ internal sealed class BareContenders(RecipeContext context)
         Departures.NoteAsync(context.Client, path.Parent, PersistAsync(() => DeleteOnceAsync(path, czxid)));
 
     /// <summary>
-    /// Uses up the next sequence number. A nested lock can have the very name that the server would assign next, and a failed create does
-    /// not advance the counter.
+    /// Skips the next sequence number. A nested lock can have the name that the server would assign next, and a failed create does not
+    /// advance the counter.
     /// </summary>
     /// <returns>False if the counter is exhausted.</returns>
     private async Task<bool> TrySkipNumberAsync(ZnodePath parent, CancellationToken cancellationToken)
@@ -132,7 +132,7 @@ internal sealed class BareContenders(RecipeContext context)
     /// </summary>
     private async Task PersistAsync(Func<Task> step, TimeSpan delay = default)
     {
-        // DetachAsync waits for this, because the client could not delete the znode afterward.
+        // The hold makes DetachAsync wait, because a detached client could not delete the znode.
         using IDisposable sessionKept = context.Client.HoldSession();
         await Task.Delay(delay, context.Time);
         while (true)

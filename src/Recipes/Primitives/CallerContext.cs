@@ -11,7 +11,6 @@ internal static class CallerContext
     /// <summary>Continues on the thread pool, or synchronously if the caller has no context or custom scheduler.</summary>
     public static LeaveAwaitable Leave() => default;
 
-    /// <summary>See <see cref="Leave"/>.</summary>
     internal readonly struct LeaveAwaitable : ICriticalNotifyCompletion
     {
         public bool IsCompleted => SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default;

@@ -25,7 +25,7 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
         Task wait = ObserveAsync(cleanup, giveUp);
         await Task.WhenAny(wait, _stopping.Task);
 
-        // While an earlier cleanup is overdue, this one would not complete either: requests are answered in order.
+        // If an earlier cleanup is overdue, do not wait: responses arrive in order, so this cleanup cannot complete before it.
         if (wait.IsCompleted || !_overdue.IsCompleted)
             return;
 

@@ -14,7 +14,7 @@ internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long 
     public LocalWaiter? Waiter { get; init; }
 }
 
-/// <summary>A newly created contender and its position. <c>Look</c> is null if the queue was not listed with the create.</summary>
+/// <summary>A newly created contender and its position. The position is null if the queue was not listed with the create.</summary>
 internal readonly record struct QueueArrival(Contender Contender, QueueLook? Look);
 
 /// <summary>

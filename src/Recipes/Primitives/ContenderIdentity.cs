@@ -44,7 +44,7 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
         return (isNamed ? owner[..space] : owner, traceParent);
     }
 
-    /// <summary>Only the default identity is followed by a name. An identity from the options must be read back whole.</summary>
+    /// <summary>Only the default identity is followed by an application name. A configured identity must be returned unchanged.</summary>
     private static bool EndsWithProcessId(ReadOnlySpan<char> identity)
     {
         int last = identity.LastIndexOfAnyExceptInRange('0', '9');

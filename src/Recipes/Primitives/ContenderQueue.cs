@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// A queue of ephemeral sequential znodes under one path, in Curator's layout. The first contender is the holder. Each of the others
-/// waits only for the nearest contender that blocks it: in the process if that belongs to the same client, and otherwise with a watch.
+/// A queue of ephemeral sequential znodes under one path, in Curator's layout. The first contender is the holder. Each of the others waits
+/// only for the nearest contender that blocks it: in memory if the blocker belongs to the same client, and otherwise with a watch.
 /// </summary>
 internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
@@ -21,22 +21,19 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>The parent of the contenders. It is created as a container when the first contender enters.</summary>
     public ZnodePath Path { get; } = path;
 
-    /// <summary>The path under which the client deletes the empty parents that it created. Null leaves them to the server.</summary>
+    /// <summary>The path under which the client deletes the empty parents that it created. If null, only the server deletes them.</summary>
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
-    /// <summary>Text that new contenders have before their base name. Other clients ignore it.</summary>
+    /// <summary>The text before the base name of each new contender. Other clients ignore it.</summary>
     public string NamePrefix { get; init; } = "";
 
     /// <summary>Whether names have no UUID, so that they can be reused.</summary>
     public bool BareNames => rules.BareNames;
 
-    /// <summary>Operations for callers that are not in the queue.</summary>
     public QueueInspector Inspector => new(context.Client, Path, rules);
 
-    /// <summary>Finds the positions of this queue's contenders.</summary>
     public QueueObserver Observer { get; } = new(context, path, rules, kind);
 
-    /// <summary>The kind of contender that this queue creates.</summary>
     public ContenderKind Kind { get; } = kind;
 
     /// <summary>Decides from a contender's position whether it holds, must wait, or must enter the queue again.</summary>
@@ -148,7 +145,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <returns>True if the znode is known to have been deleted by another client or with its session.</returns>
     public Task<bool> LeaveAsync(Contender contender)
     {
-        // The next waiter sends its reads after the delete, without waiting for the response.
+        // Send the delete first. The next local waiter's reads then follow it on the connection, and need not wait for its response.
         Task<bool> deleting = DeleteAsync(contender);
         contender.Waiter?.Leave();
         return deleting;
@@ -165,8 +162,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>
-    /// Whether the znode at the contender's path, which the caller has seen, is the contender's own. A UUID in the name proves that.
-    /// Otherwise the czxid must match.
+    /// Whether the znode that the caller has seen at the contender's path is this contender. A UUID in the name proves it. Without one, the
+    /// czxid must match.
     /// </summary>
     public async ValueTask<bool> StandsAsync(Contender contender, CancellationToken cancellationToken) =>
         !BareNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
@@ -203,7 +200,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
             acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
         await waiter.WaitAsync(limit.Elapsed, cancellationToken);
 
-        // This runs inside the predecessor's release or a token's cancellation. The caller's code must not continue there.
+        // The wait ends inside the predecessor's release or a token's cancellation. Yield, so that the caller's code does not run there.
         return await Observer.LookAsync(contender, reader, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
     }
@@ -222,7 +219,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         if (!isOver && contender.Waiter?.Predecessor is null)
             await limit.WaitAsync(wait.RunAsync, cancellationToken);
 
-        // There may be thousands of nested locks, so find them all at once.
+        // A blocker was a nested lock. There may be thousands more, so identify them all with one listing.
         bool isBlocked = await check;
         if (!isBlocked && reader.FoundNested)
             await reader.ListAsync(cancellationToken);

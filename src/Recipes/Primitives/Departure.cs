@@ -25,7 +25,7 @@ internal static class Departure
         }
     }
 
-    /// <summary>Waits until the znode that <c>isMeant</c> accepts is deleted, even if another znode already has its path.</summary>
+    /// <summary>Waits until the znode whose stat matches the predicate is deleted, even if another znode already has its path.</summary>
     public static async Task WaitUntilGoneAsync(
         this RecipeContext context, ZnodePath path, Func<ZnodeStat, bool> isMeant, CancellationToken cancellationToken)
     {

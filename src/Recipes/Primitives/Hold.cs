@@ -13,8 +13,9 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private const int Lost = 1;
     private const int Released = 2;
 
-    // Most locks are released within this delay, which saves a request, its response and an event. A shorter delay would cost CPU: when the
-    // earliest timer is due, the runtime wakes the thread pool even if that timer was disposed, and the pool spins for half a millisecond.
+    // The delay before the holder watches its own znode. Most locks are released sooner, which saves a request, a response and an event. A
+    // shorter delay would cost CPU: when the earliest timer is due, the runtime wakes the thread pool even if that timer was disposed, and
+    // the pool spins for half a millisecond.
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly RecipeContext _context;
@@ -50,7 +51,6 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         Contender = contender;
     }
 
-    /// <summary>The holder's znode.</summary>
     public Contender Contender { get; }
 
     /// <summary>
@@ -169,8 +169,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         Task left = _left = _queue.LeaveAsync(Contender);
         try
         {
-            // Wait only if ownership was not lost, and only until the session is. An outage can be long, and the delete continues in the
-            // background.
+            // Wait for the delete only if the lock was still held, and stop if the session is lost. The delete continues in the background.
             if (held)
                 await _context.Cleanups.WaitAsync(left, _session.Lost);
         }
@@ -225,7 +224,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or CoordinationException)
         {
-            // The handle was released, or the ACL denies reading. In that case, only the session determines a loss.
+            // The handle was released, or the ACL denies reading. Without read permission, only the loss of the session can be detected.
         }
     }
 

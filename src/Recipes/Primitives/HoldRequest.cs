@@ -76,12 +76,12 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
                 while (turn == Turn.First && (sessionKept = reservation.TryHold()) is null)
                 {
-                    // The confirmation can take as long as an outage, so the contender's znode must be seen again after it.
+                    // The confirmation can take as long as an outage, so check again afterward that the contender's znode exists.
                     await ConfirmAsync(reservation, limit, cancellationToken);
                     turn = await Queue.WaitForTurnAsync(new(contender, Look: null), limit, acquisition, cancellationToken);
                 }
 
-                // TryBegin checks the session after the hold began, so the confirmation is one of the contender's own session.
+                // TryBegin checks the session ID after TryHold, which proves that the quorum confirmed the contender's own session.
                 if (sessionKept is not null)
                     hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept);
                 if (hold is not null || turn == Turn.Behind)

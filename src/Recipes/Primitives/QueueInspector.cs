@@ -35,7 +35,7 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         if (rules.Kinds.Count == 1)
             return asked;
 
-        // A writer that is downgrading no longer reads its znode. The reader that it becomes has the same sequence number.
+        // A downgrading writer no longer watches its znode, so also notify the reader with the same sequence number.
         IEnumerable<QueueEntry> readers = reader.Read(await client.NamesAsync(path, cancellationToken)).InOrder()
             .Except(holders)
             .Where(entry => holders.Exists(holder => holder.Sequence == entry.Sequence));
@@ -47,7 +47,7 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         bool asked = false;
         foreach (QueueEntry holder in holders)
         {
-            // The holder's name decides, not this queue's naming, because both namings may be used on one path.
+            // Use the holder's name instead of this queue's naming, because clients with different namings can share a path.
             bool isBare = holder.Name.StartsWith(holder.Kind.BaseName, StringComparison.Ordinal);
             asked |= await ReleaseRequest.SendAsync(client, path / holder.Name, keepsData: isBare, cancellationToken);
         }

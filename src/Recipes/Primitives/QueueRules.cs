@@ -19,7 +19,7 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
     /// <summary>Curator's <c>LeaderLatch</c>.</summary>
     public static readonly QueueRules Latch = new([new("latch-", LockMode.Exclusive, "latch-")]);
 
-    // The rules are shared, because the callers of one client find each other by path and kind.
+    // The instances are shared, because a client's local queues are keyed by path and kind.
     private static readonly QueueRules[] Mutexes = [.. Enum.GetValues<ContenderNaming>().Select(NewMutex)];
     private static readonly QueueRules[] ReaderWriters = [.. Enum.GetValues<ContenderNaming>().Select(NewReaderWriter)];
     private static readonly ContenderKind Lease = new("lease-", LockMode.Shared, "lease-");

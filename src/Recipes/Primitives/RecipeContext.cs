@@ -18,13 +18,10 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>The default data of a lock's contender: the default identity and the application's name.</summary>
     public string LockIdentity { get; private init; } = ProgramIdentity;
 
-    /// <summary>Limits how long a dispose waits for the server.</summary>
     public CleanupWait Cleanups { get; } = new(Client, Time);
 
-    /// <summary>Warns about unexpected children of a lock's path.</summary>
     public ForeignChildReport ForeignChildren { get; } = new(Client, Logger);
 
-    /// <summary>Maps the names that a provider receives to paths.</summary>
     public NameMapper Names { get; } = new(Logger);
 
     /// <summary>Returns a context whose locks name the application as its host does. Without a name, they name the entry assembly.</summary>

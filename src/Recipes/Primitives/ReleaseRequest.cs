@@ -57,7 +57,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         }
     }
 
-    /// <summary>Stops the watch. The token stays as it is.</summary>
+    /// <summary>Stops the watch without canceling the token.</summary>
     public void Dispose()
     {
         lock (_gate)

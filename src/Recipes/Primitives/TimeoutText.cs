@@ -5,10 +5,9 @@ namespace Coordination.Recipes;
 /// <summary>Wording shared by all timeout messages.</summary>
 internal static class TimeoutText
 {
-    /// <summary>The message for a negative timeout.</summary>
     public const string Invalid = "The timeout must be zero, positive or Timeout.InfiniteTimeSpan.";
 
-    /// <summary>Starts a timeout message.</summary>
+    /// <summary>Returns the start of a timeout message.</summary>
     /// <param name="timeout">The time that elapsed.</param>
     /// <returns>For example, <c>Timed out after 1.5 s</c>.</returns>
     public static string After(TimeSpan timeout) =>

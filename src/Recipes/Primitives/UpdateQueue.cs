@@ -12,7 +12,7 @@ namespace Coordination.Recipes;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "No wait handle is created.")]
 internal sealed class UpdateQueue
 {
-    // A client that never read would always write before another client that has to read first.
+    // Limits how often an update reuses the previous result. A client that never reads would always beat clients that must read first.
     private const int MaxSkippedReads = 3;
 
     private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<ZnodePath, UpdateQueue>> OfClients = [];
@@ -76,7 +76,7 @@ internal sealed class UpdateQueue
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            // Otherwise the callers would wait for the operation timeout one after another.
+            // Fail the callers that queued during an outage together. Otherwise each would wait for the operation timeout in turn.
             if (_outage is { } outage && arrival <= outage.Arrivals)
                 throw new ConnectionUnavailableException(outage.Error.Message, _path, outage.Error);
 

@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The timeout of one call. It ends waits for other clients, never a request: when it has elapsed, the recipe checks the server once more
-/// and reports a timeout only if that check finds another client in the way. If no server responds within the larger of the timeout and
+/// The timeout of one call. It interrupts waits for other clients, but not requests. When it has elapsed, the recipe checks the server once
+/// more, and reports a timeout only if another client still blocks the caller. If no server responds within the larger of the timeout and
 /// the operation timeout, the call fails with <see cref="ConnectionUnavailableException"/>.
 /// </summary>
 internal sealed class WaitLimit : IDisposable

@@ -43,7 +43,7 @@ internal sealed class LossSignal
         }
     }
 
-    /// <summary>Reports a loss that the session does not know of, such as a deleted znode.</summary>
+    /// <summary>Reports a loss that did not end the session, such as a deleted znode.</summary>
     public void Cancel()
     {
         lock (_gate)
@@ -54,7 +54,7 @@ internal sealed class LossSignal
         }
     }
 
-    /// <summary>Stops following the session, which would otherwise keep every source that its owner forgot to dispose.</summary>
+    /// <summary>Unregisters from the session's lost token, which would otherwise keep undisposed sources alive.</summary>
     public void Detach()
     {
         lock (_gate)

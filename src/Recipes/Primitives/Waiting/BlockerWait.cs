@@ -14,7 +14,9 @@ internal sealed class BlockerWait(
     /// <summary>The queue directly after the blocker left, if the server sent it with the event.</summary>
     public ZnodeChildren? Queue { get; private set; }
 
-    /// <summary>With one place, waits for the nearest blocker. With several, waits for any to leave; only one contender at a time does so.</summary>
+    /// <summary>
+    /// Waits for the nearest blocker of a lock, or for any lease of a semaphore. Only one contender at a time waits for a lease.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // The reads before this wait may have been retried in a newer session.
@@ -31,7 +33,7 @@ internal sealed class BlockerWait(
                 return;
             }
 
-            // The blocker is nearly always a contender, so its watch is set in the round trip of the check.
+            // Set the watch without waiting for the check. This saves a round trip, and the blocker is rarely a nested lock.
             Task<ZnodeChildren?> deleted = client.WaitUntilDeletedWithSiblingsAsync(path / look.Place.Nearest!, either.Token).AsTask();
             await ((Task)check).ConfigureAwait(Patience.Unthrowing);
             if (check.IsCompletedSuccessfully && (await check || !reader.FoundNested))
@@ -45,7 +47,7 @@ internal sealed class BlockerWait(
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && session.Lost.IsCancellationRequested)
         {
-            // The caller's next check finds the session lost.
+            // The session is lost. The caller detects that in its next check.
         }
     }
 

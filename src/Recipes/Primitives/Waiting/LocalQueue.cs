@@ -4,7 +4,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The contenders of one kind that one client has at one path, in the order of their creates. Only the first of them reads or watches
-/// znodes, and the others wait in the process. This queue decides when a waiter asks the server. It never decides who holds the lock.
+/// znodes, and the others wait in memory. This queue decides when a waiter reads from the server. It never decides who holds the lock.
 /// </summary>
 internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
 {
@@ -47,7 +47,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
         }
     }
 
-    /// <summary>Removes a waiter, and returns the one that has become the first because of that.</summary>
+    /// <summary>Removes a waiter, and returns its successor if that is now first.</summary>
     public LocalWaiter? Remove(LinkedListNode<LocalWaiter> node)
     {
         LocalWaiter? next = null;

@@ -25,7 +25,7 @@ internal sealed class LocalQueues
         }
     }
 
-    /// <summary>Removes a caller, and the queue with its last one.</summary>
+    /// <summary>Removes a caller, and removes the queue if that was its last caller.</summary>
     public void Exit(LocalQueue queue)
     {
         lock (_gate)

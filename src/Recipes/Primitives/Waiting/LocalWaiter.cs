@@ -1,12 +1,12 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// One contender in a <see cref="LocalQueue"/>. It stays there while later contenders of its kind have to wait: until it leaves, or in the
-/// case of a reader until no writer is ahead of it.
+/// A contender's entry in a <see cref="LocalQueue"/>. The entry blocks later contenders of the same kind until the contender leaves. A
+/// reader's entry blocks them only until no writer is ahead of it.
 /// </summary>
 internal sealed class LocalWaiter
 {
-    // Readers list with their create, so a free read lock takes one round trip. Above this number of readers, they share a listing.
+    // Each reader lists the queue with its create, so a free read lock takes one round trip. More readers than this share a listing.
     private const int MaxReadersListing = 64;
 
     private readonly LinkedListNode<LocalWaiter> _node;
@@ -29,7 +29,7 @@ internal sealed class LocalWaiter
     /// <summary>The contender, after <see cref="Join"/>.</summary>
     public Contender? Contender { get; private set; }
 
-    /// <summary>When the response to the create had arrived, on the queue's logical clock.</summary>
+    /// <summary>The time at which the response to the create arrived, on the queue's logical clock.</summary>
     public long JoinedAt { get; private set; }
 
     /// <summary>Whether the holder has tried to downgrade, so that a reader may have its sequence number.</summary>
@@ -69,7 +69,10 @@ internal sealed class LocalWaiter
             Leave();
     }
 
-    /// <summary>Call this before a downgrade checks that the lock is held. A release then either sees it or fails that check.</summary>
+    /// <summary>
+    /// Sets <see cref="MayDowngrade"/>. Call it before the downgrade checks that the lock is held: a concurrent release then either sees
+    /// the flag or makes that check fail.
+    /// </summary>
     public void BeginDowngrade() => Interlocked.Exchange(ref _mayDowngrade, true);
 
     /// <summary>Leaves the local queue. Further calls do nothing.</summary>

@@ -8,12 +8,11 @@ namespace Coordination.Recipes;
 /// the znodes that were ahead of them in it, so that the total work is linear.
 /// </summary>
 /// <remarks>
-/// A contender is first only if the server has said so: a listing made after its create shows no blocker, or each blocker in such a listing
-/// was found absent and its own znode was then found present.
+/// A contender is first only if the server's responses prove it: a listing made after its create shows no blocker, or each blocker in such
+/// a listing was found absent and its own znode was then found present.
 /// </remarks>
 internal sealed class QueueObserver(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
-    /// <summary>Creates the reader for one call.</summary>
     public ContenderReader NewReader() => new(context.Client, path, rules);
 
     /// <summary>Asks the server for a contender's position.</summary>
@@ -47,7 +46,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
         }
         catch (AccessDeniedException)
         {
-            // A listing needs no permission on the contenders.
+            // Fall back to a listing, which needs no permission on the contenders' znodes.
         }
 
         long stamp = waiter.Queue.BeginListing();
@@ -77,7 +76,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
                 local.Share(SharedListing.TryCreate(queue, kind, rules.DowngradeBlocks(kind), stamp));
         }
 
-        // A lock checks its nearest blocker. A semaphore is blocked by all leases, so it checks only those with unusual names.
+        // Find the blockers that may be nested locks: a lock's nearest blocker, or a semaphore's leases without Curator's prefix.
         ContenderPlace place = queue.Find(contender.Path.Name, contender.Sequence, kind);
         string[] unverified = [];
         if (place.Ahead >= rules.Places)

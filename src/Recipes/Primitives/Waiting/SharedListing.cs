@@ -14,7 +14,9 @@ internal sealed class SharedListing
 
     private SharedListing(Blocker[] blockers, int listed, long stamp) => (_blockers, _listed, Stamp) = (blockers, listed, stamp);
 
-    /// <summary>The listing was requested after the create of every waiter whose <see cref="LocalWaiter.JoinedAt"/> is lower.</summary>
+    /// <summary>
+    /// The logical time of the listing's request. The listing contains every waiter whose <see cref="LocalWaiter.JoinedAt"/> is lower.
+    /// </summary>
     public long Stamp { get; }
 
     /// <summary>Returns null if a sequence number has overflowed, because the numbers then have no common order.</summary>
@@ -88,7 +90,9 @@ internal sealed class SharedListing
         return low;
     }
 
-    /// <summary>Returns the last blocker at or before an index that is not removed, or -1. It shortens the links that it follows.</summary>
+    /// <summary>
+    /// Returns the index of the last remaining blocker at or before an index, or -1. It compresses the links that it follows.
+    /// </summary>
     private int RemainingFrom(int index)
     {
         int found = index;
@@ -106,7 +110,7 @@ internal sealed class SharedListing
 
     private record struct Blocker(string Name, int Sequence)
     {
-        /// <summary>Its own index, or after its removal an earlier index at which to continue the search.</summary>
+        /// <summary>The entry's own index or, after its removal, an earlier index at which to continue the search.</summary>
         public int Remaining { get; set; }
 
         public bool MayDowngrade { get; set; }
