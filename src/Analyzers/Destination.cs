@@ -22,9 +22,6 @@ internal enum Fate
 }
 
 /// <summary>The final use of a value.</summary>
-/// <param name="fate">How the value is used.</param>
-/// <param name="at">The operation that uses the value.</param>
-/// <param name="local">The variable, for <see cref="Fate.Local"/>.</param>
 internal readonly struct Destination(Fate fate, IOperation at, ILocalSymbol? local = null)
 {
     public Fate Fate { get; } = fate;

@@ -6,7 +6,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Coordination.Analyzers;
 
 /// <summary>
-/// Reports handles that are never released (COORD001), and code that detects the loss of a handle never (COORD003) or too late (COORD006).
+/// Reports handles that are never released (COORD001), and code that never detects the loss of a handle (COORD003) or detects it too late
+/// (COORD006).
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class HoldAnalyzer : DiagnosticAnalyzer

@@ -61,7 +61,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
             }
             catch (OutcomeUnknownException) when (++failures < MaxAttempts)
             {
-                // Removing twice is harmless.
+                // Retry, because recording a removal twice is harmless.
             }
         }
     }
@@ -103,7 +103,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
             ZnodeAcl acl = await client.GetAclAsync(PathOf(Buckets.All), cancellationToken).ConfigureAwait(false);
             if (acl.Entries.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true))
             {
-                // No password matches a masked hash, so the copy would lock those users out of the bucket permanently.
+                // The server masked the ACL's password hashes. Copying them would lock those users out of the bucket permanently.
                 throw new CoordinationException(
                     ErrorCode.NoAuth,
                     $"Cannot copy the ACL of {acl.Path} to {PathOf(bucket)}, because the server masks its password hashes. "

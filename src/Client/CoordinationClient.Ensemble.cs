@@ -64,7 +64,7 @@ public sealed partial class CoordinationClient
         }
     }
 
-    // If the configuration cannot be read, the connection string stays what it was.
+    // If the configuration cannot be read, the client keeps its current server list.
     private void FollowEnsemble() => _ = ObserveConfig().Subscribe(
         configuration =>
         {

@@ -61,7 +61,7 @@ public sealed partial class CoordinationClient
         await new DeletionWait(parts.Reads).RunAsync(path, cancellationToken);
     }
 
-    // A subscription may come before it is known where to connect, and may end before that too.
+    // A subscription can start, and even end, before the servers' addresses are known.
     private SingleAssignmentDisposable SubscribeWhenOpen<T>(IObserver<T> observer, Func<WatchEngine, IObserver<T>, IDisposable> subscribe) =>
         SubscribeWhenOpen(observer, static parts => parts.Engine, subscribe);
 
@@ -90,7 +90,7 @@ public sealed partial class CoordinationClient
         }
         catch (Exception e)
         {
-            // The end of the client completes a stream, before it has begun too.
+            // Closing the client completes a stream, even one that has not started yet.
             new FailedDelivery<T>(observer, _log).Complete(e is ObjectDisposedException ? null : e);
             return;
         }

@@ -60,22 +60,23 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <summary>Gets the number of guaranteed deletes that are still running in the background.</summary>
     public int PendingGuaranteedDeletes => _metrics.PendingDeletes;
 
-    /// <summary>The source of time.</summary>
     internal ClientTime Time => _loop.Time;
 
-    /// <summary>The state of the session.</summary>
     internal SessionState State => _loop.Publisher.State;
 
-    /// <summary>For how long this client has had its session.</summary>
+    /// <summary>How long this client has had its session.</summary>
     internal TimeSpan SessionAge => _loop.Publisher.Age;
 
-    /// <summary>Whether a quorum answers, for the health check.</summary>
+    /// <summary>Checks for a quorum, for the health check and session reservations.</summary>
     internal QuorumInquiry Quorum { get; }
 
     /// <summary>The results of the latest connection attempts, for the health check.</summary>
     internal string Attempts => _loop.Failures.Describe();
 
-    /// <summary>The parts, if they exist and the caller has no context to leave. A call then needs no async state machine.</summary>
+    /// <summary>
+    /// The parts if the client is open and the caller has no context to leave, or else null. A call with ready parts needs no async state
+    /// machine.
+    /// </summary>
     private ClientParts? ReadyParts => LeaveContext.Now().IsCompleted && Volatile.Read(ref _disposed) == 0 ? _parts : null;
 
     /// <summary>Creates a client for a connection string without connecting it.</summary>
@@ -142,8 +143,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
         await LeaveContext.Now();
         if (_parts is { } parts && Session.Id != 0)
         {
-            // The znodes of pending deletes, such as that of a released lock, would live on with the session. A released handle stops
-            // holding the session after its delete. A waiter that gave up starts its delete first and stops holding the session
+            // Finish pending deletes, such as that of a released lock, or their znodes would remain with the session. A released handle
+            // stops holding the session after its delete. A canceled waiter starts its delete first and stops holding the session
             // immediately.
             await parts.Deletes.FinishAsync();
             await _loop.WaitForReleasedHoldsAsync();

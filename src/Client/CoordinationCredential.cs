@@ -20,8 +20,7 @@ public sealed class CoordinationCredential
     /// <returns>The credentials.</returns>
     public static CoordinationCredential Digest(string user, string password) => new() { Data = $"{user}:{password}" };
 
-    /// <summary>Why they cannot be presented.</summary>
-    /// <returns>A sentence, or null.</returns>
+    /// <summary>Returns why the credential is invalid, or null if it is valid.</summary>
     internal string? Violation() => Scheme switch
     {
         null or "" => "The authentication scheme is missing. Set Scheme, for example to 'digest'.",
@@ -31,7 +30,5 @@ public sealed class CoordinationCredential
         _ => null,
     };
 
-    /// <summary>The data as it goes over the wire.</summary>
-    /// <returns>UTF-8 bytes.</returns>
     internal byte[] ToBytes() => Encoding.UTF8.GetBytes(Data);
 }

@@ -113,7 +113,7 @@ public sealed class CoordinationOptions
     /// <summary>Gets the credentials that the client sends on every connection before any other request.</summary>
     public IList<CoordinationCredential> Credentials { get; } = [];
 
-    /// <summary>Makes a copy, so that a running client does not change with the object it was configured from.</summary>
+    /// <summary>Returns a copy, so that later changes to the options do not affect a running client.</summary>
     internal CoordinationOptions Clone()
     {
         var copy = new CoordinationOptions

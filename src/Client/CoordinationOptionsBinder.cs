@@ -130,7 +130,7 @@ internal static class CoordinationOptionsBinder
     private static bool IsDuration(string text) =>
         TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan value) && (value == TimeSpan.Zero || text.AsSpan().Count(':') >= 2);
 
-    // A misspelled key would silently leave TLS or SASL off. Unknown keys beside the switch, such as comments, cannot do that.
+    // A misspelled key would silently leave TLS or SASL off. Unknown keys are harmless if the key that enables the feature is present.
     private static bool IsGroup(IConfigurationSection group, string switchKey, Dictionary<string, Format> formats) =>
         IsEmpty(group.Value) && (!IsEmpty(group[switchKey]) || group.GetChildren().All(option => formats.ContainsKey(option.Key)));
 

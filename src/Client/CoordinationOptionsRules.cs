@@ -1,9 +1,11 @@
 namespace Coordination.Client;
 
-/// <summary>What options must satisfy, single members and in combination.</summary>
+/// <summary>Validates client options, individually and in combination.</summary>
 internal static class CoordinationOptionsRules
 {
-    /// <summary>Said too of a client that is encrypted by code alone, which no option shows.</summary>
+    /// <summary>
+    /// The error for combining FollowEnsemble with TLS. It also applies if a callback enables TLS, which the options do not show.
+    /// </summary>
     public const string FollowsInTheClear =
         $"{nameof(CoordinationOptions.FollowEnsemble)} cannot be used with TLS: the ensemble configuration does not list the secure ports.";
 
@@ -13,7 +15,7 @@ internal static class CoordinationOptionsRules
     private static readonly TimeSpan LeastSessionTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestSpan = TimeSpan.FromDays(1);
 
-    /// <summary>Every violation, each a sentence that names the member.</summary>
+    /// <summary>Returns one sentence for each invalid option.</summary>
     public static IEnumerable<string> Violations(CoordinationOptions options)
     {
         if (options.ConnectionString.Length > 0 && ParseError(options) is { } error)
@@ -58,8 +60,6 @@ internal static class CoordinationOptionsRules
         }
     }
 
-    /// <summary>The first violation.</summary>
-    /// <returns>A sentence, or null.</returns>
     public static string? FirstViolation(CoordinationOptions options) => Violations(options).FirstOrDefault();
 
     private static string? ParseError(CoordinationOptions options)

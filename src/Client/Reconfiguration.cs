@@ -25,8 +25,8 @@ public sealed record Reconfiguration
     /// <summary>Gets the version that the current configuration must have, or <see langword="null"/> to accept any version.</summary>
     public long? ExpectedVersion { get; init; }
 
-    /// <summary>As it goes over the wire.</summary>
-    /// <exception cref="InvalidOperationException">Both changes and all members are given, or neither.</exception>
+    /// <summary>Converts the change to the protocol's request.</summary>
+    /// <exception cref="InvalidOperationException">Either both or neither of the changes and the members are set.</exception>
     internal ReconfigRequest ToRequest()
     {
         bool hasChanges = Joining.Count > 0 || Leaving.Count > 0;

@@ -15,7 +15,7 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
 {
     private readonly LostSignal? _signal;
 
-    /// <summary>A session of a real client, whose end is told by the client's own thread.</summary>
+    /// <summary>Creates the session of a real client, whose I/O thread signals its loss.</summary>
     internal SessionInfo(long id, TimeSpan timeout, EndPoint? server, LostSignal signal, Func<TimeSpan> safeFor)
         : this(id, timeout, server, signal.Token, safeFor) => _signal = signal;
 
@@ -53,10 +53,10 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// </remarks>
     public TimeSpan SafeFor => Lost.IsCancellationRequested ? TimeSpan.Zero : safeFor?.Invoke() ?? TimeSpan.Zero;
 
-    /// <summary>The server's name in the connection string; null where there is none.</summary>
+    /// <summary>The server's name in the connection string, or null if it has none.</summary>
     internal string? Host { get; init; }
 
-    /// <summary>The same session, known to be one after a reset.</summary>
+    /// <summary>Returns a copy with <see cref="HistoryWasReset"/> set.</summary>
     internal SessionInfo WithHistoryReset() => new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, HistoryWasReset = true };
 
     /// <summary>

@@ -38,7 +38,6 @@ public sealed class TlsOptions
     /// </summary>
     public string? ServerName { get; set => field = NullIfEmpty(value); }
 
-    /// <summary>Makes a copy.</summary>
     internal TlsOptions Clone() => (TlsOptions)MemberwiseClone();
 
     // An environment variable that is defined but has no value is bound as an empty string.

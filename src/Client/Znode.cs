@@ -40,7 +40,7 @@ public sealed record Znode(ZnodePath Path, ReadOnlyMemory<byte> Data, ZnodeStat 
         }
         catch (Exception e)
         {
-            // Constructors, setters and converters of the application say in their own way what they do not take.
+            // The application's constructors, setters and converters can reject a value with any exception type.
             throw new InvalidDataException($"Cannot deserialize the data of {Path} as {typeof(T).Name}: {e.Message}", e);
         }
     }

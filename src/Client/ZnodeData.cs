@@ -13,7 +13,7 @@ public static class ZnodeData
     /// </summary>
     public const int MostUnpacked = 64 * 1024 * 1024;
 
-    // The header, an empty block, the checksum and the length.
+    // The size of the smallest gzip stream: the header, an empty block, the checksum and the length.
     private const int LeastPacked = 20;
 
     /// <summary>Serializes a value as JSON.</summary>
@@ -59,7 +59,7 @@ public static class ZnodeData
             plain.Write(piece, 0, count);
         }
 
-        // The platform takes a stream that ends in the middle for one that ends; its last four bytes say how long it was.
+        // GZipStream does not report truncation, so check the length that the last four bytes record.
         if (data.Length < LeastPacked || BinaryPrimitives.ReadUInt32LittleEndian(data.Span[^sizeof(uint)..]) != plain.Length)
             throw new InvalidDataException("The gzip data is truncated.");
 

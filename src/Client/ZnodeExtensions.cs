@@ -71,7 +71,7 @@ public static class ZnodeExtensions
             }
             catch (Exception e) when (e is ZnodeNotEmptyException or OutcomeUnknownException && attempt < MaxAttempts)
             {
-                // The next attempt lists what is left.
+                // The next attempt lists and deletes the remaining znodes.
             }
         }
     }

@@ -2,11 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Builds a multi.</summary>
-/// <param name="client">Sends it.</param>
+/// <summary>Builds and commits a multi request.</summary>
 internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransaction
 {
-    // A transaction that deletes the root and then uses it fails in every round.
+    // Limits the retries after creating the chroot: a transaction that deletes the root and then uses it would fail every time.
     private const int MostRounds = 3;
 
     private readonly List<(MultiOperation Operation, ZnodePath Path, bool IsCreate)> _operations = [];
@@ -56,7 +55,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
         if (holder.HolderPath is not { } path)
             throw new ArgumentException("This handle cannot guard a transaction because its HolderPath is null.", nameof(holder));
 
-        // Any version: others may change the holder's data, for example to ask for its release.
+        // Accept any version, because other clients may change the holder's data, for example to request a release.
         Check(path, -1);
         _guards.Add(holder);
         return this;

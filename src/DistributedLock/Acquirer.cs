@@ -3,9 +3,6 @@ using Medallion.Threading;
 namespace Coordination.DistributedLockAdapter;
 
 /// <summary>Implements the four acquire methods that every DistributedLock primitive has.</summary>
-/// <param name="kind">What is acquired, for the timeout message.</param>
-/// <param name="name">The name of the recipe, for the timeout message.</param>
-/// <param name="attempt">Acquires the recipe, or returns null after the timeout.</param>
 internal sealed class Acquirer(
     string kind, string name, Func<TimeSpan, CancellationToken, ValueTask<IDistributedSynchronizationHandle?>> attempt)
 {

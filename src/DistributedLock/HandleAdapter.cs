@@ -7,8 +7,6 @@ using Medallion.Threading;
 namespace Coordination.DistributedLockAdapter;
 
 /// <summary>Releases a recipe's handle as DistributedLock specifies.</summary>
-/// <typeparam name="THandle">The type of the recipe's handle.</typeparam>
-/// <param name="handle">The recipe's handle. Disposing it again is safe.</param>
 internal abstract class HandleAdapter<THandle>(THandle handle) : IDistributedSynchronizationHandle
     where THandle : class, IAsyncDisposable
 {
@@ -38,7 +36,6 @@ internal abstract class HandleAdapter<THandle>(THandle handle) : IDistributedSyn
 }
 
 /// <summary>The handle of a lock, a reader or a writer.</summary>
-/// <param name="handle">The recipe's handle.</param>
 internal sealed class LockHandleAdapter(IDistributedLockHandle handle) : HandleAdapter<IDistributedLockHandle>(handle), IFenced
 {
     public override CancellationToken HandleLostToken => Handle.HandleLostToken;
@@ -60,7 +57,6 @@ internal sealed class LockHandleAdapter(IDistributedLockHandle handle) : HandleA
 }
 
 /// <summary>The handle of a semaphore lease. It has no fencing token, because concurrent holders have no order.</summary>
-/// <param name="handle">The recipe's handle.</param>
 internal sealed class SemaphoreHandleAdapter(IDistributedSemaphoreHandle handle) : HandleAdapter<IDistributedSemaphoreHandle>(handle)
 {
     public override CancellationToken HandleLostToken => Handle.HandleLostToken;

@@ -2,8 +2,7 @@ using Medallion.Threading;
 
 namespace Coordination.DistributedLockAdapter;
 
-/// <summary>Presents the lock recipe through DistributedLock's interface.</summary>
-/// <param name="name">The name that the caller passed.</param>
+/// <summary>Adapts the lock recipe to DistributedLock's interface.</summary>
 internal sealed class LockAdapter(string name, Recipes.IDistributedLock recipe) : IDistributedLock
 {
     private readonly Acquirer _lock =

@@ -2,8 +2,7 @@ using Medallion.Threading;
 
 namespace Coordination.DistributedLockAdapter;
 
-/// <summary>Presents the reader-writer lock recipe through DistributedLock's interface.</summary>
-/// <param name="name">The name that the caller passed.</param>
+/// <summary>Adapts the reader-writer lock recipe to DistributedLock's interface.</summary>
 internal sealed class ReaderWriterLockAdapter(string name, Recipes.IDistributedReaderWriterLock recipe) : IDistributedReaderWriterLock
 {
     private readonly Acquirer _read =

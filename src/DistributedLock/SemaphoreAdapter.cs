@@ -2,8 +2,7 @@ using Medallion.Threading;
 
 namespace Coordination.DistributedLockAdapter;
 
-/// <summary>Presents the semaphore recipe through DistributedLock's interface.</summary>
-/// <param name="name">The name that the caller passed.</param>
+/// <summary>Adapts the semaphore recipe to DistributedLock's interface.</summary>
 internal sealed class SemaphoreAdapter(string name, Recipes.IDistributedSemaphore recipe) : IDistributedSemaphore
 {
     private readonly Acquirer _lease =

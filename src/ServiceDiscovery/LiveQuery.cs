@@ -14,7 +14,7 @@ internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, T
     public TimeProvider RetryTime { get; init; } = TimeProvider.System;
 }
 
-/// <summary>A subscription that is renewed if the server refuses it, and whose first value is awaited for a limited time.</summary>
+/// <summary>A subscription that is renewed if the server rejects it. Callers wait for its first value for a limited time.</summary>
 internal sealed partial class LiveQuery : IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -32,7 +32,7 @@ internal sealed partial class LiveQuery : IDisposable
         Loaded = WaitForAnswerAsync();
     }
 
-    /// <summary>Gets a task that completes after the first value, a refusal, the timeout or disposal. It never fails.</summary>
+    /// <summary>Gets a task that completes after the first value, a rejection, the timeout or disposal. It never fails.</summary>
     public Task Loaded { get; }
 
     public static LiveQuery Start<T>(string path, WatchSettings settings, Func<IObservable<T>> source, Action<T> update)

@@ -6,7 +6,7 @@ using Polly;
 
 namespace Coordination.Client;
 
-/// <summary>Hooks of one client that configuration cannot express.</summary>
+/// <summary>The callbacks of one client, which cannot be set from configuration.</summary>
 internal sealed class CoordinationHooks
 {
     /// <summary>Replaces the reconnect pipeline.</summary>
@@ -27,7 +27,6 @@ internal sealed class CoordinationHooks
     public ClientTime Time { get; set; } = ClientTime.System;
 }
 
-/// <summary>The builder of one client.</summary>
 internal sealed class CoordinationBuilder(IServiceCollection services, object? serviceKey) : ICoordinationBuilder
 {
     /// <inheritdoc/>
@@ -36,7 +35,6 @@ internal sealed class CoordinationBuilder(IServiceCollection services, object? s
     /// <inheritdoc/>
     public object? ServiceKey { get; } = serviceKey;
 
-    /// <summary>The name of the client's options.</summary>
     public string OptionsName { get; } = NameOf(serviceKey);
 
     /// <summary>Returns the name of a client's options: the key as a string, or the default name if there is no key.</summary>

@@ -9,7 +9,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class ClientMetrics : IDisposable
 {
-    // From a read on the same machine to a call that waits out an outage. The default buckets assume milliseconds.
+    // Buckets in seconds, from a local read to a call that waits through an outage. The default buckets assume milliseconds.
     private static readonly InstrumentAdvice<double> DurationBuckets = new()
     {
         HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
@@ -77,13 +77,10 @@ internal sealed class ClientMetrics : IDisposable
         }
     }
 
-    /// <summary>Counts a reconnect after an outage.</summary>
     public void Reconnected() => Count(_reconnects);
 
-    /// <summary>Counts a lost session.</summary>
     public void SessionLost() => Count(_lostSessions);
 
-    /// <summary>Counts a write whose outcome is unknown.</summary>
     public void OutcomeUnknown() => Count(_unknownOutcomes);
 
     /// <summary>Adds 1 when a guaranteed delete begins, or -1 when it ends.</summary>

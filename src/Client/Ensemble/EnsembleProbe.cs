@@ -5,12 +5,12 @@ namespace Coordination.Client;
 /// <summary>Collects the status of all servers for one client.</summary>
 internal sealed class EnsembleProbe(CoordinationClient client, Func<string> connectionString, TlsSettings? tls)
 {
-    // Without a quorum the member list cannot be read, and that is when the caller most needs to see every member.
+    // The last member list that was read. It cannot be read without a quorum, which is when the caller most needs to see every member.
     private volatile QuorumConfiguration? _configuration;
 
     private TimeProvider Time => client.Time.Timeouts;
 
-    /// <summary>Asks the servers. The client must be open, so that its connection string is known and valid.</summary>
+    /// <summary>Requests the status of every server. The client must be open, so that its connection string is known and valid.</summary>
     public async ValueTask<EnsembleStatus> RunAsync(EnsembleStatusOptions options, CancellationToken cancellationToken)
     {
         if (options.Timeout <= TimeSpan.Zero || options.Timeout > TimeSpan.FromDays(1))
@@ -29,7 +29,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         await Task.WhenAll(probes.Where((probe, i) => probe.Id is null && IsServingMember(servers[i]))
             .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.AskAsync("conf", cancellationToken))));
 
-        // Zxids are comparable only if they are read together, and opening the session was a write.
+        // Probe all servers again together: opening the session was a write, so earlier zxids are not comparable with later ones.
         probes.AddRange(Unlisted(probes, servers, configuration, options.Timeout));
         if (probes.Count > servers.Length || (!hadSession && servers.Any(IsServingMember)))
         {
@@ -77,7 +77,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         }
         catch (Exception e) when (e is CoordinationException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            // The servers of the connection string are still reported.
+            // Without the member list, the servers in the connection string are still reported.
         }
     }
 

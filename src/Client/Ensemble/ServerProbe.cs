@@ -21,7 +21,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
     /// <summary>The member ID, once it is known.</summary>
     public long? Id { get; set; }
 
-    /// <summary>Asks for the status. A failure is part of the result.</summary>
+    /// <summary>Requests the server's status. A failure is reported in the result instead of thrown.</summary>
     public async Task<EnsembleServer> GetStatusAsync(CancellationToken cancellationToken)
     {
         (string? reply, string? problem) = await TrySendAsync("srvr", cancellationToken);

@@ -42,10 +42,12 @@ internal static class StatusReplies
         };
     }
 
-    /// <summary>The keys and values in a reply to <c>mntr</c> or <c>diag</c>. A refusal contains none.</summary>
+    /// <summary>
+    /// Parses the keys and values in a reply to <c>mntr</c> or <c>diag</c>. The result is empty if the command is not allowed.
+    /// </summary>
     public static Dictionary<string, string> ParseMetrics(string reply) => Pairs(reply, '\t');
 
-    /// <summary>The member ID in a reply to <c>conf</c>. A refusal contains none.</summary>
+    /// <summary>Parses the member ID in a reply to <c>conf</c>, or returns null if the reply has none.</summary>
     public static long? ParseId(string reply) => Number(Pairs(reply, '=').GetValueOrDefault("serverId"));
 
     /// <summary>How many transactions a server is behind the leader, or null if they cannot be compared.</summary>

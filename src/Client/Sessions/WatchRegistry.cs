@@ -112,7 +112,6 @@ internal sealed class WatchRegistry
     }
 
     /// <summary>Delivers an event to the listeners that it affects.</summary>
-    /// <param name="watchEvent">The event as received, with the server's path.</param>
     public void Dispatch(in WatcherEvent watchEvent)
     {
         WatchEventType type = watchEvent.Type;

@@ -6,7 +6,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>The stage of a connection.</summary>
 internal enum ConnectionStage
 {
     /// <summary>The TCP connection is being opened.</summary>

@@ -25,8 +25,9 @@ internal sealed class SessionDriver(
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    // System waits pause while the machine is suspended, but the session deadline does not. Starting to hold a session does not wake the
-    // thread to apply this limit; the response that the caller awaits does. A reservation becomes a hold without one, so it counts too.
+    // System waits pause while the machine is suspended, but the session deadline does not, so waits are short during a hold. Starting a
+    // hold does not wake the thread to apply this limit: the response that the caller awaits does. A reservation can become a hold without
+    // a response, so the limit also applies to reservations.
     private static readonly TimeSpan MaxWaitWhileHeld = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
@@ -306,7 +307,8 @@ internal sealed class SessionDriver(
         connection.Enter(ConnectionStage.Handshaking, now + connector.HandshakeTimeout);
         connection.Write(session.BeginHandshake(now), default(EmptyRecord));
 
-        // The close does not wait for the response. If only responses are being lost, each handshake alone would prolong the old session.
+        // Send the close without waiting for the handshake's response. If responses are being lost, each handshake would otherwise prolong
+        // the old session.
         if (session.ClosesOldSession && Sasl is null)
             WriteCloseOldSession(connection, now);
     }
@@ -411,7 +413,9 @@ internal sealed class SessionDriver(
         RedialSameServer(now);
     }
 
-    /// <summary>The next handshake names a different session. The server is reachable, so it is tried again without a delay.</summary>
+    /// <summary>
+    /// Reconnects to the same server without a delay, because it is reachable and the next handshake is for a different session.
+    /// </summary>
     private void RedialSameServer(TimeSpan now)
     {
         ServerConnection connection = CloseConnection();
@@ -548,7 +552,7 @@ internal sealed class SessionDriver(
 
     /// <summary>
     /// Updates the session after a failed attempt. A server may require SASL before it closes a lost session, but every handshake prolongs
-    /// that session. So failing attempts must not keep naming it, or its locks would never be released.
+    /// that session. Failing attempts must therefore stop attaching to it, or its locks would never be released.
     /// </summary>
     private void AbandonAuthentication(ConnectionStage stage, TimeSpan now)
     {

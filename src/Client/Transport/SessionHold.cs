@@ -1,6 +1,6 @@
 namespace Coordination.Client;
 
-/// <summary>Counts as a caller with a demand on the session until it is disposed.</summary>
+/// <summary>Registers one caller's <see cref="SessionDemand"/> until it is disposed.</summary>
 internal sealed class SessionHold : IDisposable
 {
     private readonly SessionDemand _demand;

@@ -12,7 +12,9 @@ namespace Coordination.Client;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The thread disposes them when it ends.")]
 internal sealed class SessionLoop
 {
-    /// <summary>How long a released lock may keep holding the session: its znode is deleted, and it only waits for a thread.</summary>
+    /// <summary>
+    /// How long to wait for a released lock to stop holding the session. Its znode is deleted, so it only needs a thread to finish.
+    /// </summary>
     private static readonly TimeSpan HoldReleaseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -61,7 +63,6 @@ internal sealed class SessionLoop
         _advances = time.OnAdvance(_wake.Wake);
     }
 
-    /// <summary>The source of time.</summary>
     public ClientTime Time { get; }
 
     /// <summary>The application's view of the session.</summary>
@@ -130,8 +131,8 @@ internal sealed class SessionLoop
                     continue;
                 }
 
-                // Do not sleep unless the wait was announced: a thread that was just replaced may have taken the responses, and nothing
-                // could wake this one.
+                // Sleep only if BeginWait was called. Otherwise a thread that was just replaced may have read the responses, and nothing
+                // would wake this one.
                 bool isReady = !_wake.IsWaiting || HasWork || _completions.SpinForResponse(_wake, socket);
                 _wake.Wait(socket, wantsWrite, isReady ? TimeSpan.Zero : timeout);
             }
@@ -159,7 +160,7 @@ internal sealed class SessionLoop
             _callerFailure?.Throw();
             _inbox.Drain(_requests);
 
-            // The wait is not announced after the last iteration, so that no caller sends. End rejects the requests that remain.
+            // Skip BeginWait after the last iteration, so that no caller sends on its own thread. End rejects the remaining requests.
             if (!_driver.Step(Demand, _completions.TakeJustRead()))
                 return false;
 
@@ -186,7 +187,7 @@ internal sealed class SessionLoop
             return;
         try
         {
-            // The new thread waits for the lock. If the system has no more threads, the session waits for the blocked one.
+            // The new thread waits for the lock. If no thread can be started, the session stalls until the blocked thread returns.
             if (_completions.IsStillIn(period) && HelperThread.TryStart("coordination client", Run, out _))
                 _completions.ThreadReplaced();
         }

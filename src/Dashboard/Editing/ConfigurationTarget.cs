@@ -5,7 +5,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The configuration that a page or an edit concerns, with its writer.</summary>
+/// <summary>The configuration that a page shows or an edit changes, with its writer.</summary>
 internal sealed class ConfigurationTarget(ICoordinationClient client, CoordinationConfigurationSource source, string user)
 {
     /// <summary>How long a save waits for the instances. The configuration page shows later reports.</summary>

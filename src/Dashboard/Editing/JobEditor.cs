@@ -6,9 +6,6 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Dashboard;
 
 /// <summary>Triggers, pauses and resumes the scheduled jobs that the dashboard lists.</summary>
-/// <param name="jobs">The jobs.</param>
-/// <param name="logger">Records who changed what.</param>
-/// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
 internal sealed class JobEditor(ScheduledJobManager jobs, ILogger logger, Action invalidate)
 {
     public Task<JsonObject> TriggerAsync(ZnodeChange change, CancellationToken cancellationToken) =>

@@ -6,9 +6,6 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Dashboard;
 
 /// <summary>The plan for a new key, or for a key that has no znode of its own.</summary>
-/// <param name="Target">The configuration.</param>
-/// <param name="Key">The key, relative to the configuration's root.</param>
-/// <param name="Plan">The plan.</param>
 internal sealed record KeyEdit(ConfigurationTarget Target, string Key, ConfigurationPlan Plan)
 {
     /// <summary>The znode that will hold the key.</summary>
@@ -17,7 +14,9 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
     /// <summary>The text that this znode will have: the value, or a JSON document that contains it.</summary>
     public string Text => StoredValue.From(Plan.After.Znodes.First(znode => znode.Path == Path).Data).Text ?? "";
 
-    /// <summary>The path of the change is the page for a new key, and the znode with the extra keys for an existing one.</summary>
+    /// <summary>
+    /// Plans a key's edit. The change's path is the page's path for a new key, or the znode of extra keys for an existing key.
+    /// </summary>
     public static async Task<KeyEdit> PlanAsync(ICoordinationClient client, ZnodeChange change, string text, CancellationToken cancellationToken)
     {
         (ConfigurationTarget target, string key) = change.Version is null || change.Path.IsRoot

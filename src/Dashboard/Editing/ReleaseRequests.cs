@@ -15,13 +15,16 @@ namespace Coordination.Dashboard;
 /// </remarks>
 /// <param name="reader">Reads the lock.</param>
 /// <param name="isElection">Identifies elections, in which a participant's data is its ID and must stay as it is.</param>
-/// <param name="logger">Records who asked whom.</param>
+/// <param name="logger">Records the viewer and the holder of each request.</param>
 /// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
 internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, bool> isElection, ILogger logger, Action invalidate)
 {
     private const string Signal = "__REVOKE__";
 
-    /// <summary>Semaphores and kazoo have no release requests. A holder that names its application uses this library.</summary>
+    /// <summary>
+    /// Whether a holder can be asked to release. Semaphores and kazoo do not support that. A holder with an application name uses this
+    /// library, which does.
+    /// </summary>
     public static bool CanAsk(LockDescription queue, LockContender contender) =>
         contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
         && (queue.Naming != ContenderNaming.Kazoo || contender.Application is not null);
@@ -41,7 +44,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
         LockContender holder = await FindHolderAsync(znode, cancellationToken)
             ?? throw new RefusalException(StatusCodes.Status409Conflict, "This znode is not a lock holder that can receive the request. Nothing was sent.");
 
-        // Curator accepts only the signal alone. This library also accepts it as a prefix, which keeps the holder's identity visible.
+        // Curator requires the data to be exactly the signal. This library also accepts it as a prefix, which keeps the identity visible.
         bool mayBeCurator = holder.Application is null && znode.Path.Name.StartsWith("_c_", StringComparison.Ordinal);
         byte[] data = mayBeCurator ? Encoding.UTF8.GetBytes(Signal) : [.. Encoding.UTF8.GetBytes(IsAsked(holder) ? "" : Signal + " "), .. znode.Data.Span];
         try
@@ -56,7 +59,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
         }
     }
 
-    /// <summary>The names of the other contenders are enough to place them in the queue.</summary>
+    /// <summary>Finds the holder. It does not read the other contenders, because their names determine their queue positions.</summary>
     private async Task<LockContender?> FindHolderAsync(Znode znode, CancellationToken cancellationToken)
     {
         Znode? parent = await reader.StatAsync(znode.Path.Parent, cancellationToken);

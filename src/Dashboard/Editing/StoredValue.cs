@@ -17,7 +17,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
     private const int MaxDumpBytes = 4096;
     private const int BytesPerLine = 16;
 
-    /// <summary>The mark of UTF-32 starts with that of UTF-16, so it comes first.</summary>
+    /// <summary>UTF-32 precedes UTF-16, because its byte-order mark starts with that of UTF-16.</summary>
     private static readonly Encoding[] MarkedEncodings =
     [
         new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),

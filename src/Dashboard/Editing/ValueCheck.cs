@@ -34,7 +34,7 @@ internal static class ValueCheck
         if (KindOf(before ?? "") != JsonValueKind.Object)
             return LooksLikeDocument(after) && !LooksLikeDocument(before ?? "") ? DocumentError(path, after) : null;
 
-        // An object that the provider rejects already, such as one with the names "a" and "A", is not configuration.
+        // If the provider already rejected the old object, for example for having the names "a" and "A", it is not configuration.
         return KindOf(after) == JsonValueKind.Object && DocumentError(path, before!) is not null ? null : DocumentError(path, after);
     }
 

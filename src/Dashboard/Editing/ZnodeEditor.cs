@@ -9,7 +9,7 @@ namespace Coordination.Dashboard;
 
 /// <summary>Checks and applies writes. A write succeeds only if the znode is still as the viewer saw it.</summary>
 /// <param name="client">The client.</param>
-/// <param name="configurationPath">The root of znodes under it that belong to no known root.</param>
+/// <param name="configurationPath">The fallback root for znodes under it that have no known root.</param>
 /// <param name="validate">The application's own check.</param>
 /// <param name="logger">Records who changed what.</param>
 /// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>

@@ -14,7 +14,9 @@ internal sealed class DashboardEndpoints
 
     private readonly AccessGuard _guard;
 
-    /// <summary>Resolving the client connects it, so that waits for the first viewer. A second instance has started nothing.</summary>
+    /// <summary>
+    /// Created for the first viewer, because resolving the client connects it. A duplicate created in a race has started nothing.
+    /// </summary>
     private readonly Lazy<DashboardBackend> _backend;
 
     public DashboardEndpoints(IServiceProvider services, CoordinationDashboardOptions options)

@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The secret that admits a viewer where a loopback address proves nothing, because a proxy may be forwarding the request.</summary>
+/// <summary>
+/// The secret that authorizes a viewer when a loopback address cannot be trusted, because a proxy may be forwarding the request.
+/// </summary>
 /// <remarks>
 /// The link has the token in its fragment, which reaches no access log, and the page sends it in a header. A cookie would also be sent to
 /// every other port of the same host.

@@ -21,7 +21,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
         EnsembleStatus status = await client.GetEnsembleStatusAsync(EnsembleView.Probe, cancellationToken);
         int reporting = status.Servers.Count(static server => server.Role != ServerRole.Unreachable);
 
-        // The session works, so the servers are up and only refuse to report.
+        // The session works, so the servers are running but do not allow the status command.
         if (reporting == 0 && client.ConnectionProblem is null)
             throw new RefusalException(status: 503, $"No server reports its status. {status.Servers.Select(static server => server.Problem).FirstOrDefault()}");
 
@@ -35,7 +35,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
         if (await scans.QueuesAsync(cancellationToken) is not { } scan)
             return null;
 
-        // The participants of an election are meant to wait.
+        // Skip elections, because their participants normally wait for a long time.
         LockDescription[] locks = [.. scan.Items.Where(queue => !scans.IsElection(queue))];
         string summary = $"{Count(locks.Length, "lock")}, {Count(locks.Sum(static queue => queue.Waiters.Count()), "waiter")}";
         return new(summary, [.. locks.Select(Check).OfType<Problem>()], scan.IsComplete, Gaps(scan));
@@ -77,7 +77,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
 
     private static Problem? Check(LockDescription queue)
     {
-        // A contender that may not be read has no time.
+        // An unreadable contender has no creation time.
         if (queue.Waiters.FirstOrDefault(static waiter => waiter.FencingToken != 0) is not { } first || DateTimeOffset.UtcNow - first.Since < LongWait)
             return null;
 

@@ -3,7 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Combines the health checks. Each has a read of its own, so that one that waits or fails does not hide the others.</summary>
+/// <summary>Combines the health checks. Each check has its own read, so that a slow or failed check does not hide the others.</summary>
 internal sealed class OverviewView(ICoordinationClient client, HealthChecks checks, BackgroundWork work)
 {
     private const string Ensemble = "ensemble";
@@ -23,7 +23,9 @@ internal sealed class OverviewView(ICoordinationClient client, HealthChecks chec
             ReadAsync("configuration", checks.ConfigurationAsync))),
     };
 
-    /// <summary>An old result is not shown, because it must not pass for good news. Only the ensemble is checked without a session.</summary>
+    /// <summary>
+    /// Omits stale results, which could be mistaken for a healthy state. Without a session, only the ensemble is checked.
+    /// </summary>
     private async Task<JsonObject> ReadAsync(string name, Func<CancellationToken, Task<AreaHealth?>> check)
     {
         ReadResult? result = await _reads.GetOrAdd(name, idle => new(work, async token => (await check(token))?.ToJson(), ReuseFor, idle)).GetAsync();

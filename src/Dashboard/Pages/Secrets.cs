@@ -9,23 +9,21 @@ internal static partial class Secrets
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
-    /// <summary>A PIN has at least four digits.</summary>
+    /// <summary>The longest value that is too short to be a secret. A PIN has at least four digits.</summary>
     private const int MaxShortLength = 3;
 
-    /// <summary>A Boolean, a log level or a duration.</summary>
+    /// <summary>Matches values that cannot be secrets: a Boolean, a log level or a duration.</summary>
     [GeneratedRegex(@"\A(true|false|trace|debug|information|warning|error|critical|none|([0-9]{1,3}\.)?[0-9]{1,2}:[0-5][0-9]:[0-5][0-9](\.[0-9]{1,7})?)\z", Options, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Harmless { get; }
 
-    /// <summary>Under such a name, even a short value is hidden.</summary>
+    /// <summary>Matches names that suggest a secret. Their values are hidden even if they are short.</summary>
     [GeneratedRegex("pass|pwd|secret|token|credential|key", Options, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex SecretName { get; }
 
-    /// <param name="name">A path or a configuration key.</param>
-    /// <param name="value">Its value.</param>
     public static bool MayBeSecret(string name, string value) =>
         value.Length > 0 && !Harmless.IsMatch(value) && (value.Length > MaxShortLength || SecretName.IsMatch(name));
 
-    /// <summary>The hash in a digest ACL allows guessing the password offline.</summary>
+    /// <summary>Returns an ACL entry's identity without a digest's hash, which would allow guessing the password offline.</summary>
     public static string IdentityOf(Acl entry) =>
         $"{entry.Scheme}:{(entry.Scheme == "digest" ? entry.Id?.Split(':')[0] : entry.Id)}";
 }

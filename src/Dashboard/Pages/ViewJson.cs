@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The parts that several views share.</summary>
 internal static class ViewJson
 {
     private const int MaxPreviewLength = 200;

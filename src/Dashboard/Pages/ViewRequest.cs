@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Dashboard;
 
-/// <summary>What a viewer asks for. Equal requests share one read.</summary>
+/// <summary>The parameters of a view. Equal requests share one read.</summary>
 /// <param name="View">The name of the view.</param>
 /// <param name="Path">The znode to show, or null for the view's default.</param>
 /// <param name="Filter">Text that the listed names must contain.</param>

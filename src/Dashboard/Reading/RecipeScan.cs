@@ -18,7 +18,9 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
 
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Changes to recipes that the walk has not reached. Stored alone, a new waiter would look like the holder.</summary>
+    /// <summary>
+    /// Changes to recipes that the walk has not reached. They are postponed, because a waiter without its queue would look like the holder.
+    /// </summary>
     private readonly HashSet<ZnodePath> _postponed = [];
 
     private int _visited;

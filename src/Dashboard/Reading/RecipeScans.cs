@@ -48,7 +48,7 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
     private static RecipeIndex<ServiceDescription> NewServiceIndex() =>
         new(static report => report.Services, static (a, b) => a.Path.CompareTo(b.Path));
 
-    /// <summary>A server that hangs sends no events. The round trip makes the view age, so that viewers see that it is stale.</summary>
+    /// <summary>A hung server sends no events. This round trip then hangs too, so that viewers see that the view is stale.</summary>
     private async Task<ScanState<T>?> ConfirmedAsync<T>(Scan<T> scan, CancellationToken cancellationToken)
     {
         await reader.StatAsync(ZnodePath.Root, cancellationToken);
@@ -72,7 +72,9 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
             Limit = options.ServiceSearchLimit,
         }.Start(work, idle);
 
-    /// <summary>Keeps the search from reading every value in the tree. Without its data, only a znode of a lock or an election is relevant.</summary>
+    /// <summary>
+    /// Whether a znode may be a service instance. Locks and elections are recognized without data, so their values need no read.
+    /// </summary>
     private bool MayBeOtherInstance(Znode znode) => !znode.Path.IsAtOrBelow(ServicesPath)
         && (znode.Path.Value.Contains("/services/", StringComparison.Ordinal)
             || ((znode.Stat == default || znode.Stat.EphemeralOwner != 0) && !RecipeInspector.IsRelevant(znode)));

@@ -7,9 +7,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>What the instances of one root did with its configuration.</summary>
-/// <param name="Root">The root.</param>
-/// <param name="Instances">The instances.</param>
+/// <summary>The rollout status of one configuration root.</summary>
 /// <param name="Problem">Why the instances are not known, or null.</param>
 internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationInstance> Instances, string? Problem = null)
 {
@@ -50,7 +48,10 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
     public int Count(RolloutState state) => Instances.Count(instance => instance.State == state);
 }
 
-/// <summary>Follows the roots at, above and under a path. A pass reads each root's subtree, so large ones are checked less often.</summary>
+/// <summary>
+/// Tracks the rollout status of the roots at, above and under a path. A pass reads each root's subtree, so large ones are checked less
+/// often.
+/// </summary>
 internal sealed class RolloutScan(ICoordinationClient client, ZnodePath path) : Scan<RootStatus>
 {
     private const int MaxRoots = 50;

@@ -4,7 +4,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
-/// <summary>One pass over the metadata of a subtree. Small families come first, so a huge one does not delay the rest of the tree.</summary>
+/// <summary>
+/// One pass over the metadata of a subtree. Parents with few children come first, so that a huge list does not delay the rest.
+/// </summary>
 internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = int.MaxValue)
 {
     private const int NamesPerRound = 1024;
@@ -17,7 +19,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     /// <summary>The number of znodes that could not be read or listed.</summary>
     public int Skipped { get; private set; }
 
-    /// <summary>Whether the walk ended because the next family would have exceeded the limit of visited znodes.</summary>
+    /// <summary>Whether the walk ended because the next parent's children would have exceeded the limit of visited znodes.</summary>
     public bool IsTruncated { get; private set; }
 
     /// <summary>The parent whose children may continue in the next batch.</summary>
@@ -52,7 +54,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
         IsTruncated = _parents.Count > 0;
     }
 
-    /// <summary>Another server may hold a name that this client does not accept in a path.</summary>
+    /// <summary>Returns the children's paths. It skips names that another server implementation allows but this client rejects.</summary>
     public static IEnumerable<ZnodePath> Children(ZnodePath parent, IEnumerable<string> names)
     {
         string prefix = parent.IsRoot ? "/" : parent.Value + "/";

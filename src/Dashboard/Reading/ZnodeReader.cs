@@ -18,7 +18,7 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
     private const int LongNameBytes = 1024;
     private const long SuspicionMilliseconds = 5 * 60 * 1000;
 
-    /// <summary>Large parents whose listing broke the connection, and until when to leave them alone.</summary>
+    /// <summary>Large parents whose listing broke the connection, and the time until which they are not listed again.</summary>
     private readonly ConcurrentDictionary<ZnodePath, long> _suspects = new();
 
     public ICoordinationClient Client => client;

@@ -20,8 +20,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     public ZnodePath Own { get; private set; } = path / NewName();
 
     /// <summary>
-    /// The zxid of the latest known admission to this participant's round. When leaving, the participant does not wait for any that arrived
-    /// after it.
+    /// The zxid of the latest known admission to this participant's round. A leaving participant does not wait for later arrivals.
     /// </summary>
     public long EnteredAt { get; set; }
 
@@ -66,7 +65,9 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         }
     }
 
-    /// <summary>Opens a round for all participants that have arrived. <paramref name="counted"/> is the znode of one of them.</summary>
+    /// <summary>
+    /// Opens a round for all participants that have arrived. <paramref name="counted"/> is the znode of a participant that was counted.
+    /// </summary>
     /// <returns>False if <paramref name="counted"/> is gone, because the remaining participants may be too few.</returns>
     public async Task<bool> TryOpenAsync(ZnodePath counted, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
@@ -192,7 +193,9 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     private async Task<bool> IsNestedAsync(string name, CancellationToken cancellationToken) =>
         name != Own.Name && await context.Client.ExistsAsync(path / name, cancellationToken) is { EphemeralOwner: 0 };
 
-    /// <summary>Deletes <c>ready</c> when the last participant leaves. If that fails, the next participant to enter deletes it.</summary>
+    /// <summary>
+    /// Deletes <c>ready</c> when the last participant leaves. If the delete fails, the next participant to enter repeats it.
+    /// </summary>
     private async Task CloseBehindAsync(CancellationToken cancellationToken)
     {
         while (true)

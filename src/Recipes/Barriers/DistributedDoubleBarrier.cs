@@ -6,8 +6,8 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Layout: one ephemeral <c>&lt;path&gt;/&lt;uuid&gt;</c> per participant, and the persistent <c>&lt;path&gt;/ready</c> once enough have
-/// arrived. A round consists of the participants that are older than the last write of <c>ready</c>, which stays until the last of them has
-/// left. A slow participant can therefore always tell that it was counted, even after the others have deleted their znodes. A late
+/// arrived. A round consists of the participants that are older than the last write of <c>ready</c>, which exists until the last of them
+/// has left. A slow participant can therefore always tell that it was counted, even after the others have deleted their znodes. A late
 /// participant joins the round by writing <c>ready</c> again while another one is still inside.
 /// </summary>
 /// <param name="participants">The number of participants that opens the barrier.</param>
@@ -85,7 +85,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
             }
             catch (OperationCanceledException) when (untilLost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
-                // The participant's znode ends with its session. Join again.
+                // The participant's znode is deleted with its session, so join again.
             }
             catch (Exception e) when (limit.Retries(e) || e is ZnodeNotFoundException)
             {

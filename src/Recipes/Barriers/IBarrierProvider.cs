@@ -22,7 +22,6 @@ public interface IBarrierProvider
     IDistributedDoubleBarrier CreateDoubleBarrier(string name, int participants);
 }
 
-/// <summary>Creates barriers by name for one client.</summary>
 internal sealed class BarrierProvider(RecipeContext context, ZnodePath basePath) : IBarrierProvider
 {
     public IDistributedBarrier CreateBarrier(string name) => new DistributedBarrier(context, context.Names.ToPath(basePath, name));

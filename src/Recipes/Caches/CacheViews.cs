@@ -5,7 +5,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Builds the views of a cache.</summary>
 internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
 {
     private readonly ZnodePath _root;

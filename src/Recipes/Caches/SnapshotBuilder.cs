@@ -7,7 +7,6 @@ namespace Coordination.Recipes;
 /// Turns the changes of a tree watch into immutable snapshots. It publishes none while the initial read, or the read after a reconnect, is
 /// incomplete. Each subscription has its own builder, and its changes arrive one at a time.
 /// </summary>
-/// <typeparam name="TSnapshot">The type of the snapshots.</typeparam>
 internal abstract class SnapshotBuilder<TSnapshot>
     where TSnapshot : class
 {
@@ -15,8 +14,6 @@ internal abstract class SnapshotBuilder<TSnapshot>
     private bool _isSuspended;
 
     /// <summary>Converts a sequence of changes to a sequence of snapshots.</summary>
-    /// <param name="changes">Starts the tree watch.</param>
-    /// <param name="create">Creates the builder for one subscription.</param>
     public static IObservable<TSnapshot> Observe(Func<IObservable<TreeChange>> changes, Func<SnapshotBuilder<TSnapshot>> create) =>
         Observable.Defer(() => changes().Select(create().Next)
             .Where(static snapshot => snapshot is not null).Select(static snapshot => snapshot!));

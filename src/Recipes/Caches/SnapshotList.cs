@@ -3,8 +3,9 @@ using System.Collections.Immutable;
 
 namespace Coordination.Recipes;
 
-/// <summary>An immutable list that knows how it differs from the previous snapshot, so that a reader can update instead of rebuild.</summary>
-/// <typeparam name="T">The type of the items.</typeparam>
+/// <summary>
+/// An immutable list that knows how it differs from the previous snapshot, so that a reader can update instead of rebuild.
+/// </summary>
 /// <param name="source">Identifies the series of snapshots. A snapshot must not keep its predecessors alive.</param>
 /// <param name="version">The number of changes in that series so far.</param>
 /// <param name="lastChange">The most recent of those changes.</param>
@@ -40,8 +41,6 @@ internal sealed class SnapshotList<T>(ImmutableList<T> items, object source, lon
 }
 
 /// <summary>Keeps items in ordinal order of their IDs. A change and a snapshot each take logarithmic time and memory.</summary>
-/// <typeparam name="T">The type of the items.</typeparam>
-/// <param name="idOf">Returns the ID of an item.</param>
 internal sealed class SnapshotListBuilder<T>(Func<T, string> idOf)
     where T : class
 {

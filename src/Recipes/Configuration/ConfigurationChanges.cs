@@ -8,7 +8,7 @@ internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
     private const int LongestValue = 60;
     private const string Masked = "***";
 
-    /// <summary>Describes a change.</summary>
+    /// <summary>Lists the changed keys.</summary>
     /// <param name="after">The new values.</param>
     /// <returns>For example <c>Old removed, Prices:Vat</c>.</returns>
     public string Describe(IReadOnlyCollection<string> changed, IReadOnlyDictionary<string, string?> after)

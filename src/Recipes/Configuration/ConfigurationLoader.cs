@@ -6,14 +6,12 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>The background loop of a source. It decides when to read, and passes each result to the provider.</summary>
-/// <param name="roots">The subtrees to read.</param>
-/// <param name="provider">Receives the results.</param>
 internal sealed class ConfigurationLoader(
     CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
 {
     /// <summary>
-    /// Limits how long a stream of writes to different znodes can postpone a reload: this many reload delays, or <see cref="LeastCap"/> if
-    /// that is longer.
+    /// Continuous writes to different znodes can postpone a reload by at most this many reload delays, or by <see cref="LeastCap"/> if that
+    /// is longer.
     /// </summary>
     private const int MaxDelays = 20;
     private static readonly TimeSpan LeastCap = TimeSpan.FromSeconds(1);

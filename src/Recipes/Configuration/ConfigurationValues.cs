@@ -34,8 +34,6 @@ internal sealed class ConfigurationValues
         _sections.GetValueOrDefault(section is null ? "" : section + ConfigurationPath.KeyDelimiter, NoNames).Keys;
 
     /// <summary>Whether another set has a different value for a key, or only one of the sets has the key.</summary>
-    /// <param name="other">The other set.</param>
-    /// <returns>True if the sets differ for this key.</returns>
     public bool Differs(ConfigurationValues other, string key) =>
         Keys.TryGetValue(key, out string? own) != other.Keys.TryGetValue(key, out string? value) || own != value;
 

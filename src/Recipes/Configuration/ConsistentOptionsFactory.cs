@@ -5,7 +5,6 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Recipes;
 
 /// <summary>Binds each options object from one snapshot. Two reads of plain <see cref="IConfiguration"/> have no such guarantee.</summary>
-/// <typeparam name="TOptions">The options.</typeparam>
 internal sealed class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
     IEnumerable<IConfigureOptions<TOptions>> setups,
     IEnumerable<IPostConfigureOptions<TOptions>> postConfigures,

@@ -15,7 +15,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private readonly DeletionRun _deletions;
     private readonly SourceProgress _progress;
 
-    /// <summary>Held while values are replaced, announced and saved.</summary>
+    /// <summary>Guards replacing the values, notifying listeners and writing the fallback file.</summary>
     private readonly Lock _gate = new();
 
     /// <summary>The latest snapshot that was accepted from the server.</summary>
@@ -118,7 +118,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>Records and logs why the server's values could not be read.</summary>
     public void Fail(Exception exception) => Fail(exception, ConfigurationRejection.OfLoad(exception), readFailed: true);
 
-    /// <summary>Starts reporting the rollout status, unless that has been done or is turned off.</summary>
+    /// <summary>Starts reporting the rollout status, unless reporting has already started or is disabled.</summary>
     /// <param name="optionsRejection">Returns why the application's options reject the values in effect, or null.</param>
     public void StartReporting(string application, Func<string?> optionsRejection)
     {
@@ -240,7 +240,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>
     /// Whether the root is missing by mistake or through data loss, in which case a required source keeps its values. A source that uses
     /// the host's client may start on an empty server, unless its fallback file has values. Re-creating a lost root as an empty znode does
-    /// not end the loss.
+    /// not restore it.
     /// </summary>
     private bool IsRootLost() => _keys.HasRoot
         ? _isRootLost && _keys.IsBare

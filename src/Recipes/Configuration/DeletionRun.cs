@@ -32,7 +32,6 @@ internal sealed class DeletionRun(TimeProvider time)
     }
 }
 
-/// <summary>What an update did to the znodes.</summary>
 internal enum ZnodeChangeKind
 {
     None,

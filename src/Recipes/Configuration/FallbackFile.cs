@@ -39,7 +39,6 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
     }
 
     /// <summary>Replaces the file, if there are values.</summary>
-    /// <param name="keys">The values.</param>
     public void Write(IReadOnlyDictionary<string, string?> keys)
     {
         if (keys.Count == 0)

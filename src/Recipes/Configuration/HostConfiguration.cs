@@ -20,12 +20,12 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
     private readonly ILogger _logger = services.RecipesLog();
 
-    /// <summary>Pairs each options instance with the sources that have supplied its section since the instance was last valid.</summary>
+    /// <summary>For each options instance, the sources that have supplied its section since the instance was last valid.</summary>
     private readonly ConcurrentDictionary<(CoordinationConfigurationSource, ILiveOptions), bool> _suppliers = new();
     private volatile bool _isLoaded;
     private IDisposable? _changes;
 
-    /// <summary>Whether the application accepts the current values, so that they can go into a fallback file.</summary>
+    /// <summary>Whether the application accepts the current values, so that they can be saved in a fallback file.</summary>
     public bool CanSave => _isLoaded && FirstError() is null;
 
     /// <summary>Resolved only after the first load, because the services that configure options may read the configuration.</summary>
@@ -41,7 +41,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         Sources.SelectMany(static source => source.Providers.Keys).Union(FindIn(services.GetService<IConfiguration>()));
 
     /// <summary>Finds the providers that a configuration lists, including those of chained configurations.</summary>
-    /// <param name="configuration">The configuration, if there is one.</param>
     public static IEnumerable<CoordinationConfigurationProvider> FindIn(IConfiguration? configuration) =>
         (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider => provider switch
         {
@@ -71,7 +70,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     }
 
     /// <summary>Connects a provider to the host's log and starts its status reports. Calling this method twice is harmless.</summary>
-    /// <param name="provider">A provider that has loaded.</param>
     public void Adopt(CoordinationConfigurationProvider provider)
     {
         if (!_isLoaded)
@@ -217,6 +215,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             ?.EnsureStarted();
     }
 
-    /// <summary>One call of <c>AddConfiguration</c>.</summary>
+    /// <summary>The source that one call of <c>AddConfiguration</c> registered.</summary>
     internal sealed record Registration(CoordinationConfigurationSource Source);
 }

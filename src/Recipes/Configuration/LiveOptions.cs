@@ -22,11 +22,10 @@ internal interface ILiveOptions
     string? Rejection();
 }
 
-/// <summary>One call of <c>AddLiveOptions</c>.</summary>
+/// <summary>The name and section that one call of <c>AddLiveOptions</c> registered.</summary>
 internal sealed record LiveOptionsBinding(Type Type, string Name, string Section);
 
 /// <summary>Passes each name that <c>AddLiveOptions</c> registered to its <see cref="LiveOptions{TOptions}"/>.</summary>
-/// <typeparam name="TOptions">The options.</typeparam>
 internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>
     : IOptionsFactory<TOptions>
     where TOptions : class
@@ -57,7 +56,6 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
 }
 
 /// <summary>Binds one options instance once per change and keeps the last valid object.</summary>
-/// <typeparam name="TOptions">The options.</typeparam>
 internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
     string name,
     ConsistentOptionsFactory<TOptions> factory,

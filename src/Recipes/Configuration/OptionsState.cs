@@ -43,7 +43,7 @@ internal sealed class OptionsState
         }
         catch (Exception)
         {
-            // An Equals method of the application threw.
+            // The application's Equals method threw, so treat the value as changed.
             return false;
         }
     });

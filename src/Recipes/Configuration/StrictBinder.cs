@@ -33,7 +33,7 @@ internal sealed class StrictBinder
         binder.VisitChildren(section, typeof(TOptions));
         bool hasFindings = binder._error is not null || binder._emptyElements.Count > 0;
 
-        // The findings apply only if the application's delegate binds like the reflection binder. Any other delegate has its own rules.
+        // Report the problems only if the application's delegate binds like the reflection binder. Other delegates have their own rules.
         if (hasFindings && (custom is null || binder.BindsAlike(section, custom)))
             section = binder._error is { } error ? throw error : binder.WithoutEmptyElements(section);
         (custom ?? binder._bind)(section, options);
@@ -159,7 +159,7 @@ internal sealed class StrictBinder
         }
         catch (Exception)
         {
-            // No error is lost here: a delegate that threw will throw again when it binds the real options object.
+            // The exception can be ignored: the delegate throws it again when it binds the real options object.
             return false;
         }
     }

@@ -74,9 +74,6 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     }
 
     /// <summary>Checks the size of a configuration.</summary>
-    /// <param name="count">The number of znodes.</param>
-    /// <param name="root">The root, for the message.</param>
-    /// <returns>The error if there are more than <see cref="MaxZnodes"/>, otherwise null.</returns>
     public static InvalidDataException? SizeError(int count, ZnodePath root) =>
         count > MaxZnodes ? new($"The configuration under {root} exceeds the limit of {MaxZnodes} znodes. Use a smaller subtree.") : null;
 

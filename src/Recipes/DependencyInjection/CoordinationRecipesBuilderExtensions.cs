@@ -76,42 +76,27 @@ public static class CoordinationRecipesBuilderExtensions
     }
 
     /// <summary>Returns the name of a builder's options: its service key as text, or the default name if it has no key.</summary>
-    /// <param name="builder">The builder.</param>
-    /// <returns>The name.</returns>
     internal static string OptionsName(this ICoordinationBuilder builder) => builder.ServiceKey?.ToString() ?? Options.Options.DefaultName;
 
     /// <summary>
     /// Returns the service key of a named recipe: its name, or <c>key:name</c> for a keyed client. The key is a string, so that it can be
     /// used in an attribute.
     /// </summary>
-    /// <param name="builder">The builder.</param>
-    /// <param name="name">The name of the recipe.</param>
-    /// <returns>The key.</returns>
     internal static string KeyOf(this ICoordinationBuilder builder, string name) => builder.ServiceKey is { } key ? $"{key}:{name}" : name;
 
     /// <summary>Whether a service is registered under a key.</summary>
-    /// <typeparam name="TService">The service.</typeparam>
-    /// <param name="services">The services.</param>
-    /// <param name="key">The key.</param>
-    /// <returns>True if the service is registered.</returns>
     internal static bool Has<TService>(this IServiceCollection services, object key) =>
         services.Any(service => service.ServiceType == typeof(TService) && Equals(service.ServiceKey, key));
 
     /// <summary>Resolves the context that the recipes of one client share.</summary>
-    /// <param name="services">The container.</param>
-    /// <param name="key">The client's key.</param>
-    /// <returns>The context.</returns>
     internal static RecipeContext Recipes(this IServiceProvider services, object? key) =>
         key is null ? services.GetRequiredService<RecipeContext>() : services.GetRequiredKeyedService<RecipeContext>(key);
 
     /// <summary>Resolves the recipes' logger, which never throws.</summary>
-    /// <param name="services">The container.</param>
-    /// <returns>The log.</returns>
     internal static ILogger RecipesLog(this IServiceProvider services) =>
         new ShieldedLogger((services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Recipes"));
 
     /// <summary>Registers the services that every recipe needs. Calling this method twice is harmless.</summary>
-    /// <param name="builder">The builder.</param>
     internal static void AddRecipes(this ICoordinationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -139,7 +124,9 @@ public static class CoordinationRecipesBuilderExtensions
     private static DistributedLockProvider NewLocks(IServiceProvider services, object? key, string name) =>
         new(services.Recipes(key), services.GetRequiredService<IOptionsMonitor<LockOptions>>().Get(name));
 
-    /// <summary>Returns the client's options, or null if they are invalid. A client that the application created does not need them.</summary>
+    /// <summary>
+    /// Returns the client's options, or null if they are invalid. A client that the application created itself works without them.
+    /// </summary>
     private static CoordinationOptions? OptionsOf(IServiceProvider services, string name)
     {
         try

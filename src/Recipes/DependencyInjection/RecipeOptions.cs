@@ -28,7 +28,6 @@ internal static class RecipeOptions
     }
 
     /// <summary>Returns the current value of the named options.</summary>
-    /// <typeparam name="TOptions">The options.</typeparam>
     /// <exception cref="OptionsValidationException">The options are invalid, and no host has validated them at startup.</exception>
     public static TOptions OptionsNamed<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
         this IServiceProvider services, string name)

@@ -12,7 +12,7 @@ internal sealed class RecipeMetrics
     /// <summary>The same meter name as the client's.</summary>
     public const string MeterName = CoordinationDiagnostics.MeterName;
 
-    // In seconds, from an uncontended lock to a leadership term. Declared first, because Shared uses it.
+    // Histogram buckets in seconds, from an uncontended lock to a leadership term. Declared first, because Shared uses them.
     private static readonly InstrumentAdvice<double> Durations = new()
     {
         HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600],
@@ -21,7 +21,7 @@ internal sealed class RecipeMetrics
     /// <summary>The metrics of recipes that are created from a client without dependency injection.</summary>
     public static readonly RecipeMetrics Shared = new(new Meter(MeterName));
 
-    /// <summary>Measures nothing.</summary>
+    /// <summary>An instance that records no metrics.</summary>
     public static readonly RecipeMetrics None = new();
 
     private readonly Histogram<double>? _wait;
@@ -96,7 +96,7 @@ internal sealed class RecipeMetrics
     public void JobEnded(string job, string outcome, TimeSpan elapsed) =>
         Record(_jobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
 
-    /// <summary>Counts an occurrence that is not repeated again.</summary>
+    /// <summary>Counts an occurrence that was abandoned after repeated lost attempts.</summary>
     public void JobAbandoned(string job) => Count(_jobAbandoned, Tag("coordination.job.name", job));
 
     private static void Record(Histogram<double>? instrument, TimeSpan elapsed, params ReadOnlySpan<KeyValuePair<string, object?>> tags)

@@ -3,16 +3,12 @@ namespace Coordination.Recipes;
 /// <summary>The values of the tag <c>coordination.recipe</c>.</summary>
 internal static class RecipeNames
 {
-    /// <summary>A lock.</summary>
     public const string Lock = "lock";
 
-    /// <summary>The read side of a reader-writer lock.</summary>
     public const string ReadLock = "read_lock";
 
-    /// <summary>The write side of a reader-writer lock.</summary>
     public const string WriteLock = "write_lock";
 
-    /// <summary>A lease of a semaphore.</summary>
     public const string Semaphore = "semaphore";
 
     /// <summary>The entry lock that clients hold while they wait for a semaphore lease.</summary>

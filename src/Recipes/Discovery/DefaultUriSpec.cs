@@ -2,15 +2,15 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Stores a default URI template for an instance that has none, because Curator and Spring Cloud cannot build a URI without one. The
-/// default stores <c>://</c> as two parts, which the parser never does, so a reader can distinguish it from an application's template.
+/// default splits <c>://</c> into two parts, which the parser never does, so a reader can distinguish it from an application's template.
 /// </summary>
 internal static class DefaultUriSpec
 {
-    /// <summary>Returns the instance as it is stored.</summary>
+    /// <summary>Returns the instance with the default template, if it has none of its own.</summary>
     public static ServiceInstance AddTo(ServiceInstance instance) =>
         instance.UriSpec is null && Of(instance) is { } spec ? instance with { UriSpec = spec } : instance;
 
-    /// <summary>Returns the instance as the application described it.</summary>
+    /// <summary>Returns the instance without the default template.</summary>
     public static ServiceInstance RemoveFrom(ServiceInstance instance) =>
         instance.UriSpec is { Parts: [_, { Value: ":" }, ..] } spec && spec.Equals(Of(instance)) ? instance with { UriSpec = null } : instance;
 

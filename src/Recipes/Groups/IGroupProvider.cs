@@ -30,7 +30,6 @@ public interface IGroupProvider
     IPartitioner CreatePartitioner(string name, IEnumerable<string> partitions, LockOptions? options = null);
 }
 
-/// <summary>Creates groups, persistent nodes and partitioners by name for one client.</summary>
 internal sealed class GroupProvider(RecipeContext context, ZnodePath basePath) : IGroupProvider
 {
     public IGroup CreateGroup(string name) => new Group(context, context.Names.ToPath(basePath, name));

@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Determines whether a znode belongs to a handle. An ephemeral znode is identified by its session, in which only one handle at a time
-/// keeps a path (see <see cref="KeptPaths"/>). A persistent znode is identified by its czxid. A TTL znode belongs to all handles that keep
-/// it.
+/// Determines whether a znode belongs to a handle. An ephemeral znode is identified by its session, because only one handle per session
+/// maintains a path (see <see cref="KeptPaths"/>). A persistent znode is identified by its czxid. A TTL znode belongs to all handles that
+/// maintain it.
 /// </summary>
 internal sealed class NodeClaim(RecipeContext context, bool ephemeral, bool shared)
 {

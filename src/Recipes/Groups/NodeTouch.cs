@@ -32,7 +32,7 @@ internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan 
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
-            // The handle no longer keeps the znode.
+            // The handle has stopped maintaining the znode.
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     private byte[]? _written;
     private bool _lacksReply;
 
-    /// <summary>Forgets an earlier lost reply, because the znode has reached the desired state.</summary>
+    /// <summary>Resets the count of lost replies, because the znode has reached the desired state.</summary>
     public void Settled() => _lacksReply = false;
 
     /// <summary>

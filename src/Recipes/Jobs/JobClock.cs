@@ -1,8 +1,8 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Estimates the servers' time from the creation time of the job's last lock znode. The estimate only decides when to try the lock. Whether
-/// an occurrence is due is decided by the new lock znode's time, so an estimate that is early does no harm.
+/// Estimates the servers' time from the creation time of the job's last lock znode. The estimate only decides when to try the lock. The new
+/// lock znode's time decides whether an occurrence is due, so an early estimate is harmless.
 /// </summary>
 /// <param name="local">The instance's clock, which may be wrong.</param>
 /// <param name="replacement">See <see cref="ScheduledJobOptions.TimeProvider"/>.</param>
@@ -16,7 +16,7 @@ internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
     /// <summary>The clock whose timers wait for an occurrence.</summary>
     public TimeProvider Timers { get; } = replacement ?? local;
 
-    /// <summary>Whether a test's clock replaces the servers'.</summary>
+    /// <summary>Whether a test's clock is used instead of the servers' clock.</summary>
     public bool IsReplaced => replacement is not null;
 
     /// <summary>The estimate, or null before the first sample.</summary>
@@ -27,7 +27,7 @@ internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
     /// <summary>Reads the local clocks. Call it before the request, so that a delay makes the estimate early and not late.</summary>
     public void BeginSample() => _begun = new(local.GetUtcNow(), local.GetTimestamp());
 
-    /// <summary>Stores a sample, and returns the time to decide by.</summary>
+    /// <summary>Stores a sample, and returns the time that decides whether the job is due.</summary>
     public DateTimeOffset EndSample(DateTimeOffset server)
     {
         _sample = _begun! with { Server = server };

@@ -5,7 +5,7 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>The stored state of a job, as JSON. Every write replaces the version that it read.</summary>
-/// <param name="Version">The format. An instance leaves a record in another format alone.</param>
+/// <param name="Version">The format. An instance never changes a record in another format.</param>
 /// <param name="Schedule">The schedule in effect.</param>
 /// <param name="Runs">The latest attempts, newest first. Only the first can be running.</param>
 /// <param name="TimeZone">The time zone of the schedule.</param>

@@ -14,8 +14,8 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     public string InstanceName { get; } = $"{PrefixOf(schedule.Text, schedule.ZoneId)}{Guid.NewGuid():N}";
 
     /// <summary>
-    /// Whether this instance may run the job. The stored schedule stays in effect while any instance has it, so that the two versions of a
-    /// rolling deployment never alternate.
+    /// Whether this instance may run the job. The stored schedule stays in effect while any running instance uses it, so that the two
+    /// versions of a rolling deployment never alternate.
     /// </summary>
     public bool MayRun(JobRecord? record, IEnumerable<string> instances) =>
         record is null || HasOwnSchedule(record)
@@ -33,7 +33,7 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         if (record.RunOf(fencingToken) is not null)
             return record;
 
-        // The caller holds the lock, so the instance that started this attempt no longer does.
+        // The caller holds the lock, so the instance that started this attempt has lost it.
         if (record.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {
             ScheduledJobOutcome outcome = record.Losses + 1 < MaxLosses ? ScheduledJobOutcome.Lost : ScheduledJobOutcome.Abandoned;

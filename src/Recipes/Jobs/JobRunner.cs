@@ -77,7 +77,7 @@ internal sealed class JobRunner
 
     private async Task RunAsync(CancellationToken stopping)
     {
-        // Each run is a trace of its own, not part of the host's start.
+        // Start a new trace for each run, instead of joining the trace of the host's startup.
         Activity.Current = null;
         using (_watch.Start(Report))
         {

@@ -17,7 +17,7 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
 
     public ZnodePath InstancesPath { get; } = path / "instances";
 
-    /// <summary>Throws unless the name can be the name of a znode, and can be told apart from others in a list.</summary>
+    /// <summary>Throws unless the name is a valid znode name that is distinguishable from others in a list.</summary>
     public static void CheckName(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);

@@ -4,7 +4,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>What an instance last saw of a job. It can be out of date, so it only decides whether to try the lock.</summary>
+/// <summary>An instance's cached view of a job. It can be stale, so it only decides whether to try the lock.</summary>
 internal sealed record JobView(Znode? State, bool IsLocked, IReadOnlyList<string> Instances)
 {
     public JobRecord? ReadRecord() => State is null ? null : JobRecord.Parse(State);

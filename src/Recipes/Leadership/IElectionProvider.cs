@@ -18,7 +18,6 @@ public interface IElectionProvider
     ILeaderLatch CreateLeaderLatch(string name, LeaderLatchOptions? options = null);
 }
 
-/// <summary>Creates election participants by name for one client.</summary>
 internal sealed class ElectionProvider(RecipeContext context, ZnodePath basePath) : IElectionProvider
 {
     public ILeaderLatch CreateLeaderLatch(string name, LeaderLatchOptions? options = null) =>

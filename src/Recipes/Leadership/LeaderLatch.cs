@@ -41,7 +41,6 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     public string ParticipantId { get; }
 
-    /// <summary>Limits how long resigning waits for the server.</summary>
     public CleanupWait Cleanups => _context.Cleanups;
 
     public IObservable<LeadershipChange> Changes => _changes;
@@ -118,7 +117,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         if (Volatile.Read(ref _term) is { } term)
             await term.DisposeAsync();
 
-        // Wait for a term that is starting to end. The semaphore is never released, so the latch cannot lead or join afterward.
+        // A term may be starting, so wait until it ends. The semaphore is never released, so the latch cannot lead or join afterward.
         await _oneAtATime.WaitAsync(CancellationToken.None);
         _changes.Complete();
     }

@@ -15,7 +15,6 @@ public interface IJobLeaseProvider
     IJobLease CreateJobLease(string name, LockOptions? options = null);
 }
 
-/// <summary>Creates job leases by name for one client.</summary>
 internal sealed class JobLeaseProvider(RecipeContext context, ZnodePath basePath) : IJobLeaseProvider
 {
     public IJobLease CreateJobLease(string name, LockOptions? options = null) =>

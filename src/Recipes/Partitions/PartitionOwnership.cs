@@ -26,7 +26,7 @@ internal sealed class PartitionOwnership(ZnodePath members, string self, string[
         return true;
     }
 
-    // A suspended view may be stale, so it reassigns nothing. The locks guard the current assignment.
+    // Do not reassign partitions from a suspended view, which may be stale. The locks protect the current assignment.
     protected override ImmutableHashSet<string>? Build(Freshness freshness) =>
         freshness == Freshness.Suspended ? null : _ids.Contains(self) ? _won.ToImmutable() : [];
 

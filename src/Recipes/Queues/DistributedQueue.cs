@@ -64,7 +64,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
         }
         catch (Exception e) when (e is ZnodeExistsException or OutcomeUnknownException)
         {
-            // The next attempt to add the item shows whether the path exists.
+            // Ignore the error: the next attempt to add the item shows whether the path exists.
         }
     }
 }

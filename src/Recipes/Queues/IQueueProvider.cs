@@ -15,7 +15,6 @@ public interface IQueueProvider
     IDistributedQueue CreateQueue(string name, QueueOptions? options = null);
 }
 
-/// <summary>Creates queues by name for one client.</summary>
 internal sealed class QueueProvider(RecipeContext context, ZnodePath basePath) : IQueueProvider
 {
     public IDistributedQueue CreateQueue(string name, QueueOptions? options = null) =>

@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The lock of a queue item, owned by the client that creates the znode. The next worker reuses the name, so the lock cannot fence writes.
-/// It is deleted only while its session is current; otherwise it ends with that session.
+/// It is deleted only while its session is current; otherwise the server deletes it with that session.
 /// </summary>
 internal sealed class ItemLock : IAsyncDisposable
 {
@@ -29,7 +29,6 @@ internal sealed class ItemLock : IAsyncDisposable
         Loss = new(session);
     }
 
-    /// <summary>The path of the lock's znode.</summary>
     public ZnodePath Path { get; }
 
     /// <summary>Canceled when the lock's session is lost.</summary>
@@ -131,7 +130,7 @@ internal sealed class ItemLock : IAsyncDisposable
     }
 
     /// <summary>
-    /// Deletes what an attempt with an unknown outcome may have left. The caller stops waiting if the servers reject writes.
+    /// Deletes the znode that a create with an unknown outcome may have left. The caller stops waiting if the servers reject writes.
     /// </summary>
     private static async Task RemoveAsync(RecipeContext context, ZnodePath path, byte[] mark, TimeSpan delay = default)
     {

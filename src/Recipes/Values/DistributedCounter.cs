@@ -109,8 +109,8 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             Basis?.Stat.Czxid == earlier.Basis?.Stat.Czxid && Basis?.Stat.Version == earlier.Basis?.Stat.Version;
 
         /// <summary>
-        /// Whether the value just read may come from an earlier attempt. If the next version has a different value, another client wrote
-        /// it, and the earlier attempt can no longer succeed.
+        /// Whether the value just read may be the result of an earlier attempt. If the next version has a different value, another client
+        /// wrote it, and the earlier attempt can no longer succeed.
         /// </summary>
         public bool MayShow(Addition earlier) => Before == earlier.After || Basis is null
             || Basis.Stat.Version != (earlier.Basis is { } basis ? unchecked(basis.Stat.Version + 1) : 0)

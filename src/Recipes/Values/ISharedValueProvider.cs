@@ -45,7 +45,6 @@ public interface ISharedValueProvider
     IDistributedCounter CreateCounter(string name, CounterLayout layout = CounterLayout.Int64);
 }
 
-/// <summary>Creates shared values and counters by name for one client.</summary>
 internal sealed class SharedValueProvider(RecipeContext context, ZnodePath basePath) : ISharedValueProvider
 {
     public ISharedValue<T> CreateValue<T>(string name, JsonTypeInfo<T> type, T seed) =>

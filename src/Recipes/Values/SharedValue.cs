@@ -6,7 +6,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Layout: one persistent znode that contains the value. All subscribers share the client's watch on the path.</summary>
-/// <typeparam name="T">The value's type.</typeparam>
 internal sealed class SharedValue<T> : ISharedValue<T>
 {
     /// <summary>The version that means "any" to a server; a znode reaches it after 2^32 - 1 writes.</summary>
@@ -83,7 +82,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
             }
             catch (ZnodeNotFoundException)
             {
-                // The first write creates it.
+                // The znode does not exist, so this write must create it.
             }
 
             try

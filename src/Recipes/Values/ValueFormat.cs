@@ -7,10 +7,8 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>Converts between a value and the data of its znode.</summary>
-/// <typeparam name="T">The value's type.</typeparam>
 internal abstract class ValueFormat<T>
 {
-    /// <summary>Serializes a value.</summary>
     public abstract ReadOnlyMemory<byte> Write(T value);
 
     /// <summary>Deserializes the data of a znode.</summary>
@@ -22,7 +20,6 @@ internal abstract class ValueFormat<T>
     public abstract T Read(Znode znode, T seed);
 }
 
-/// <summary>Raw bytes.</summary>
 internal sealed class BytesFormat : ValueFormat<ReadOnlyMemory<byte>>
 {
     public override ReadOnlyMemory<byte> Write(ReadOnlyMemory<byte> value) => value;
@@ -30,7 +27,6 @@ internal sealed class BytesFormat : ValueFormat<ReadOnlyMemory<byte>>
     public override ReadOnlyMemory<byte> Read(Znode znode, ReadOnlyMemory<byte> seed) => znode.Data;
 }
 
-/// <summary>Text as UTF-8.</summary>
 internal sealed class TextFormat : ValueFormat<string>
 {
     public override ReadOnlyMemory<byte> Write(string value) => Encoding.UTF8.GetBytes(value);
@@ -39,8 +35,6 @@ internal sealed class TextFormat : ValueFormat<string>
 }
 
 /// <summary>JSON as UTF-8.</summary>
-/// <typeparam name="T">The value's type.</typeparam>
-/// <param name="type">The serialization metadata.</param>
 internal sealed class JsonFormat<T>(JsonTypeInfo<T> type) : ValueFormat<T>
 {
     public override ReadOnlyMemory<byte> Write(T value) => JsonSerializer.SerializeToUtf8Bytes(value, type);

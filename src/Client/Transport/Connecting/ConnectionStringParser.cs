@@ -11,7 +11,6 @@ namespace Coordination.Client;
 /// </summary>
 internal static class ConnectionStringParser
 {
-    /// <summary>A valid connection string, for messages.</summary>
     public const string Example = "zk1:2181,zk2:2181/app";
 
     private const int DefaultPort = 2181;

@@ -238,7 +238,7 @@ internal sealed class Connector
             }
             catch (Exception e)
             {
-                // The application's callbacks can throw any exception. It only means that this server cannot be used.
+                // The application's callbacks can throw any exception. Treat it as a failure of this server only.
                 failure = "TLS: " + (e.InnerException is { } inner ? $"{e.Message} {inner.Message}" : e.Message);
             }
 

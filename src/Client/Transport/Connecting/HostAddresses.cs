@@ -9,7 +9,7 @@ namespace Coordination.Client;
 /// <param name="resolver">Performs the lookups.</param>
 internal sealed class HostAddresses(HostResolver resolver)
 {
-    // Each lookup occupies a thread for as long as the name servers are silent.
+    // Limits the threads: each lookup blocks one for as long as the name servers do not respond.
     private const int MaxLookupsPerHost = 3;
 
     private static readonly TimeSpan WaitWhenKnown = TimeSpan.FromMilliseconds(250);

@@ -71,7 +71,7 @@ internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, Tim
         var refreshed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         hosts.Refresh(host, _ => refreshed.SetResult());
 
-        // After a timeout, the last good addresses apply. The timer fires on the I/O thread, so the search must leave it.
+        // After a timeout, use the last good addresses. The timer fires on the I/O thread, so continue on another thread.
         await refreshed.Task.WaitAsync(hosts.WaitFor(host, ResponseTimeout), timeouts, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();

@@ -13,7 +13,7 @@ internal sealed class OperationSupport
 {
     private const int ClosesAllowed = 3;
 
-    // A client that cannot create znodes is useless, so a wrong conclusion must be much less likely.
+    // A higher limit for creates: a client that wrongly considers them unsupported is unusable.
     private const int ClosesAllowedForCreate = 10;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
@@ -44,7 +44,7 @@ internal sealed class OperationSupport
     }
 
     /// <summary>Records that the server has closed an established connection while requests, given oldest first, were in flight.</summary>
-    /// <returns>The suspicion, or null if there is none worth reporting.</returns>
+    /// <returns>The suspected operation, or null if there is none to report.</returns>
     public Suspicion? Closed(IEnumerable<PendingRequest> inFlight, TimeSpan now)
     {
         // Apache's servers reject an unknown operation and then close the connection. The other requests are not the cause.
@@ -53,7 +53,7 @@ internal sealed class OperationSupport
         if (isExplained || inFlight.FirstOrDefault(request => _unanswered.ContainsKey(request.Requires)) is not { } suspect)
             return null;
 
-        // A container that no caller awaits was sent together with a create, and either of them can be the cause.
+        // An unawaited create of a parent is sent together with its child's create, and either can be the cause.
         if (suspect is not IAwaited && suspect.Requires == OpCode.CreateContainer && _unanswered.ContainsKey(OpCode.Create2))
             Blame(OpCode.Create2, now);
         return Blame(suspect.Requires, now);

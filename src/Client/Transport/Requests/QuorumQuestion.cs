@@ -5,7 +5,7 @@ namespace Coordination.Client;
 /// <summary>The result of a quorum heartbeat.</summary>
 internal enum QuorumAnswer
 {
-    /// <summary>A quorum has answered.</summary>
+    /// <summary>A quorum processed the request.</summary>
     Given,
 
     /// <summary>The connected server rejected the request without asking the leader: it is overloaded, or its disk is full.</summary>

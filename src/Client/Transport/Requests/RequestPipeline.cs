@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>What a response means for the connection and the session.</summary>
+/// <summary>The effect of a response on the connection and the session.</summary>
 internal enum ReplyOutcome
 {
-    /// <summary>The response affects neither.</summary>
+    /// <summary>The response affects neither the connection nor the session.</summary>
     Handled,
 
     /// <summary>The response does not match the oldest request, so the connection cannot be trusted.</summary>
@@ -14,7 +14,7 @@ internal enum ReplyOutcome
 
     SessionExpired,
 
-    /// <summary>The server does not serve this client with the identities that it has.</summary>
+    /// <summary>The server requires an identity that this client does not have.</summary>
     AuthenticationRequired,
 
     /// <summary>The server confirmed the client's request to close the session.</summary>
@@ -213,7 +213,8 @@ internal sealed class RequestPipeline(
         WatcherEvent watchEvent = WatcherEvent.Read(ref reader);
         if (Watches.WantsSiblings && watchEvent.Type == WatchEventType.NodeDeleted && reader.Remaining > 0)
         {
-            // The listing counts as a read. After a reconnect, the next holder of a lock must still see what the previous one wrote.
+            // Treat the listing as a read and record its zxid: after a reconnect, the next lock holder must still see its predecessor's
+            // writes.
             Watches.DispatchSiblings(watchEvent.Path, GetChildren2Response.Read(ref reader));
             session.Seen.Answered(zxid);
         }
@@ -251,7 +252,9 @@ internal sealed class RequestPipeline(
         return request.Type == OpCode.CloseSession ? ReplyOutcome.SessionClosed : ReplyOutcome.Handled;
     }
 
-    /// <summary>Answers a request like a server that rejects the operation properly, so that the same fallbacks and errors apply.</summary>
+    /// <summary>
+    /// Completes a request with the error that a server should have sent, so that the same fallbacks and exceptions apply.
+    /// </summary>
     private void RejectUnsupported(PendingRequest request)
     {
         var noBody = new JuteReader([]);

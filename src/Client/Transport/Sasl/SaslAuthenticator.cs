@@ -11,7 +11,7 @@ internal sealed class SaslAuthenticator(SaslOptions options, TimeSpan ticketTime
     // No other request is in flight during the exchange, so any ordinary xid works.
     private const int Xid = 1;
 
-    // An abandoned attempt occupies a thread for as long as the KDC is silent.
+    // Limits the threads: an abandoned attempt blocks one for as long as the KDC does not respond.
     private const int MaxThreads = 4;
 
     private Exchange? _current;

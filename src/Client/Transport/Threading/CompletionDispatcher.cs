@@ -12,10 +12,12 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     /// <summary>The <see cref="Generation"/> of the original I/O thread.</summary>
     public const int FirstGeneration = 0;
 
-    // A lock that passes from one caller of this client to the next completes a delete, two reads and the previous caller's new create.
+    // The most calls to complete inline. A lock handover within this client completes four: a delete, two reads and the previous holder's
+    // next create.
     private const int MaxInline = 4;
 
-    // Watchdog checks before the thread is replaced. Queuing continuations to the pool is slow only if the system is overloaded.
+    // How many watchdog checks may pass before the thread is replaced. Queuing continuations to the pool is slow only if the system is
+    // overloaded.
     private const int ChecksAllowedInline = 1;
     private const int ChecksAllowedQueuing = 25;
 
@@ -117,7 +119,7 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
         return true;
     }
 
-    /// <summary>Puts the I/O thread under the watchdog and lets callers send. Returns whether continuations may run inline.</summary>
+    /// <summary>Starts the watchdog's monitoring and lets callers send. Returns whether continuations may run inline.</summary>
     public bool BeginCompleting()
     {
         periods.Begin(_mayInline ? ChecksAllowedInline : ChecksAllowedQueuing);

@@ -1,8 +1,8 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// The source of time for one client. Every timeout and retry reads it. A test can stop the timeouts while the pauses keep running, so
-/// that the client still reconnects and retries but never gives up by itself.
+/// The source of time for one client. Every timeout and retry reads it. A test can stop the timeouts while the pauses keep running, so that
+/// the client still reconnects and retries but never times out.
 /// </summary>
 internal sealed class ClientTime
 {
@@ -84,7 +84,7 @@ internal sealed class ClientTime
 
     private sealed class ProviderClock(TimeProvider time) : IClientClock
     {
-        // The session treats zero as a time long ago.
+        // Start well above zero, because the session uses zero to mean a time long ago.
         private static readonly TimeSpan Origin = TimeSpan.FromDays(365);
 
         private readonly long _start = time.GetTimestamp();

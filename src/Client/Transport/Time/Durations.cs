@@ -1,6 +1,5 @@
 namespace Coordination.Client;
 
-/// <summary>Compares timeouts and deadlines.</summary>
 internal static class Durations
 {
     public static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;

@@ -37,7 +37,7 @@ internal sealed class SteadyClock(Func<TimeSpan> monotonic, Func<TimeSpan> wall)
             long lead = (wall() - now).Ticks;
             long jump = lead - _lead;
 
-            // Write the offset first, so that a lock-free reader that sees the new lead also sees the offset.
+            // Write the offset first, so that a lock-free reader that sees the new baseline also sees the offset.
             if (jump > MinJump.Ticks)
                 Volatile.Write(ref _suspended, _suspended + jump);
             Volatile.Write(ref _lead, lead);

@@ -60,7 +60,7 @@ internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthentica
                 ? X509Certificate2.CreateFromEncryptedPemFile(file, password, options.KeyFile)
                 : X509Certificate2.CreateFromPemFile(file, options.KeyFile);
 
-            // The key goes through PKCS#12, because TLS on Windows rejects an ephemeral key.
+            // Reload the key from PKCS#12, because TLS on Windows rejects an ephemeral key.
             own = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
         }
 

@@ -24,7 +24,7 @@ internal sealed record InstanceReport(
 {
     private const int MaxTextLength = 500;
 
-    /// <summary>The last transaction that changed a znode's data or its list of children.</summary>
+    /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
     public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
 
     /// <summary>Shortens text and removes control characters, so that it is safe to store and to print.</summary>

@@ -14,7 +14,7 @@ internal static class RolloutPaths
     /// </summary>
     public const string Status = ":config-status";
 
-    /// <summary>Holds the history. It is separate from the reports because it needs another ACL.</summary>
+    /// <summary>The name of the znode that holds the history. It is separate from the reports because it needs a different ACL.</summary>
     public const string History = ":config-history";
 
     /// <summary>Returns the directory that this client uses for a root, such as <c>/:config-status/%2Fconfig</c>.</summary>

@@ -9,7 +9,7 @@ namespace Coordination.Recipes;
 internal sealed class StatusReporter(
     ICoordinationClient client, CoordinationConfigurationSource source, ConfigurationLog log, Func<InstanceReport?> describe) : IDisposable
 {
-    /// <summary>The least time between two writes. The changes of a burst share one report.</summary>
+    /// <summary>The minimum time between two writes, so that a burst of changes causes one report.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };

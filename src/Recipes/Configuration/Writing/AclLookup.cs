@@ -25,7 +25,7 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
     /// <summary>Whether everyone can read a znode.</summary>
     public static bool IsPublic(IReadOnlyList<Acl> acl) => ReadersOf(acl).Any(static reader => reader.Scheme == "world");
 
-    /// <summary>Whether an ACL admits a reader that an earlier one did not.</summary>
+    /// <summary>Whether an ACL grants read permission to an identity that an earlier ACL did not.</summary>
     public static bool AddsReaders(IReadOnlyList<Acl> acl, IReadOnlyList<Acl> earlier) =>
         !IsPublic(earlier) && ReadersOf(acl).Except(ReadersOf(earlier)).Any();
 

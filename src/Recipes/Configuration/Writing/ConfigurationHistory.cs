@@ -41,7 +41,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         IReadOnlyList<Acl>? rootAcl,
         CancellationToken cancellationToken)
     {
-        // A client that may change the root may also add and remove revisions.
+        // Use the root's ACL, so that a client that can change the root can also add and remove revisions.
         IReadOnlyList<Acl>? acl = AclLookup.RequireComplete(rootAcl, root)?.Select(static entry => entry.Permissions.HasFlag(Permissions.Write)
             ? entry with { Permissions = entry.Permissions | Permissions.Create | Permissions.Delete }
             : entry).ToList();
@@ -233,8 +233,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
     }
 
     /// <summary>
-    /// If the root is protected but its history is still open to everyone, deletes all revisions and protects the history. This is common
-    /// after a first import. The open revisions could reveal current secrets, or could have been forged.
+    /// Deletes all revisions and protects the history if the root is protected but its history is still public, which is common after a
+    /// first import. Public revisions could reveal current secrets, or could have been forged.
     /// </summary>
     /// <returns>The number of revisions that were deleted.</returns>
     private async Task<int> RestrictAsync(ZnodePath directory, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)

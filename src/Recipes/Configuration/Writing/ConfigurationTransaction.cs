@@ -196,7 +196,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private async Task<string?> TryPurgeExposedAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
     {
-        // Skip the check unless a znode may have lost a reader. That happens only if its ACL was set, or if another client re-created it.
+        // Skip the check unless an identity may have lost access to a znode, because its ACL was set or another client re-created it.
         StoredConfiguration before = plan.Before;
         if (before.Head.Stat is null || !(before.Znodes.Values.Any(static znode => znode.Stat.Aversion > 0) || before.Head.HasGap(before)))
             return null;

@@ -130,7 +130,7 @@ public sealed class ConfigurationWriter
     /// <returns>The new change.</returns>
     /// <exception cref="ArgumentException">The change is another writer's.</exception>
     /// <exception cref="CoordinationException">
-    /// The change failed. The code is <see cref="ErrorCode.BadVersion"/> if one of its znodes has other data by now.
+    /// The change failed. The code is <see cref="ErrorCode.BadVersion"/> if one of its znodes has changed since.
     /// </exception>
     public Task<ConfigurationCommit> UndoAsync(ConfigurationCommit commit, string? message = null, CancellationToken cancellationToken = default)
     {
@@ -165,7 +165,9 @@ public sealed class ConfigurationWriter
         return await _history.ListAsync(await ReadAsync(cancellationToken), cancellationToken);
     }
 
-    /// <summary>Plans to return to a revision by undoing every later change. The commit fails if there is a newer revision by then.</summary>
+    /// <summary>
+    /// Plans to return to a revision by undoing every later change. The commit fails if there is a newer revision by then.
+    /// </summary>
     /// <param name="revision">The number of the revision.</param>
     /// <param name="force">
     /// Whether to cross a gap. Writes in a gap cannot be undone, so they remain unless an undone change concerns the same znode.
@@ -174,8 +176,8 @@ public sealed class ConfigurationWriter
     /// <returns>The plan.</returns>
     /// <exception cref="InvalidDataException">The history is damaged.</exception>
     /// <exception cref="CoordinationException">
-    /// The revision is not kept (<see cref="ErrorCode.NoNode"/>), a gap is in the way (<see cref="ErrorCode.BadVersion"/>), or the client
-    /// has no permission to read an old value.
+    /// The revision is not kept (<see cref="ErrorCode.NoNode"/>), the rollback would cross a gap (<see cref="ErrorCode.BadVersion"/>), or
+    /// the client has no permission to read an old value.
     /// </exception>
     public async Task<ConfigurationPlan> PlanRollbackAsync(long revision, bool force = false, CancellationToken cancellationToken = default)
     {
@@ -218,7 +220,9 @@ public sealed class ConfigurationWriter
         return deleted;
     }
 
-    /// <summary>Deletes the revisions whose old values have a reader that their znode no longer has, and all earlier revisions.</summary>
+    /// <summary>
+    /// Deletes the revisions whose old values are readable by an identity that can no longer read their znode, and all earlier revisions.
+    /// </summary>
     /// <remarks>Call this method after you restrict an ACL. Otherwise, the revisions remain until the next change by a writer.</remarks>
     /// <param name="client">The client.</param>
     /// <param name="path">The znode or subtree whose ACL changed. The histories of the roots at, above and under it are checked.</param>

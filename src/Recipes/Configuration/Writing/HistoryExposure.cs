@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Purges the revisions whose old values have a reader that their znode no longer has.</summary>
+/// <summary>Purges the revisions whose old values are readable by an identity that can no longer read their znode.</summary>
 /// <remarks>
 /// The revisions are deleted instead of given a stricter ACL, because a rollback restores all znodes in a record with that record's ACL.
 /// Earlier revisions are deleted too, because a rollback to them needs the exposed revision.
@@ -41,8 +41,8 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
     }
 
     /// <summary>
-    /// Whether a record has a reader that the znode no longer has. If the server has masked the digests, as it does for a client without
-    /// the admin permission, only the user names are compared.
+    /// Whether an identity can read a record but can no longer read its znode. If the server has masked the digests, as it does for a
+    /// client without the admin permission, only the user names are compared.
     /// </summary>
     private static bool Exposes(IReadOnlyList<Acl> record, IReadOnlyList<Acl> current)
     {

@@ -35,7 +35,7 @@ internal static class KeySections
         Visit(document.RootElement, key: null);
         return arrays;
 
-        // The elements of an array need no visit, because they are replaced with it.
+        // Skip the elements of an array, because they are replaced together with the array.
         void Visit(JsonElement element, string? key)
         {
             if (element.ValueKind == JsonValueKind.Array)

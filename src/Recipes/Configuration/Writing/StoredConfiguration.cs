@@ -119,7 +119,9 @@ public sealed class StoredConfiguration
 
     internal bool Contains(ZnodePath path) => path.IsAtOrBelow(Root) && !RolloutPaths.IsReserved(path);
 
-    /// <summary>Plans to give some znodes exactly this content. A znode that other znodes need stays as an empty parent.</summary>
+    /// <summary>
+    /// Plans to set some znodes to exactly this content. A znode to delete that still has children is kept as an empty parent.
+    /// </summary>
     internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents)
     {
         Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired = CopyData();
@@ -148,8 +150,8 @@ public sealed class StoredConfiguration
     private static Dictionary<string, string?> Copy(IEnumerable<KeyValuePair<string, string?>> keys) => new(keys, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Adds keys to the kept ones. A kept key with an empty or null value may represent an empty array or object, so it is removed when it
-    /// gets its first child.
+    /// Adds keys to the existing ones. An existing key with an empty or null value may represent an empty array or object, so it is removed
+    /// when it gets its first child.
     /// </summary>
     private static Dictionary<string, string?> Merge(IReadOnlyDictionary<string, string?> kept, Dictionary<string, string?> added)
     {

@@ -4,7 +4,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>What a znode held before a change. Restoring the bytes also restores the spelling of keys, comments and encodings.</summary>
+/// <summary>
+/// A znode's content before a change. Restoring the bytes also restores the spelling of keys, the comments and the encoding.
+/// </summary>
 /// <param name="Data">The data, or null if the znode did not exist.</param>
 /// <param name="Acl">The znode's ACL, if it is known.</param>
 /// <param name="Zxid">A zxid at which the znode existed. A znode at the same path with a later czxid has been re-created since.</param>

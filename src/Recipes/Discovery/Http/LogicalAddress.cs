@@ -43,7 +43,7 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
         return snapshot;
     }
 
-    /// <summary>Returns the URI of the request <paramref name="wanted"/> at an instance for which <see cref="Fits"/> is true.</summary>
+    /// <summary>Rewrites the URI <paramref name="wanted"/> to address an instance for which <see cref="Fits"/> is true.</summary>
     public Uri At(ServiceInstance instance, Uri wanted) => new(EndpointOf(instance)!.AbsoluteUri.TrimEnd('/') + wanted.PathAndQuery);
 
     private static int? EndpointEnd(string host) =>

@@ -14,7 +14,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     /// <summary>How long a request waits for a service that has no instances. It covers a quick restart of the service.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often the names are listed while requests use a configured address instead.</summary>
+    /// <summary>How often the service names are listed again while requests go to an address from the configuration.</summary>
     private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();

@@ -5,7 +5,6 @@ internal abstract class PickRule
 {
     private uint _turn;
 
-    /// <summary>Creates the rule for the configured strategy.</summary>
     public static PickRule Of(ServicePickerOptions options) => options.Strategy switch
     {
         PickStrategy.RoundRobin => new RoundRobinRule(),
@@ -74,7 +73,6 @@ internal sealed class LeastOutstandingRule : PickRule
 }
 
 /// <summary>Smooth weighted round robin: the weights 3 and 1 produce a, a, b, a instead of a, a, a, b.</summary>
-/// <param name="weight">The weight of an instance.</param>
 internal sealed class WeightedRule(Func<ServiceInstance, int> weight) : PickRule
 {
     public override Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key)

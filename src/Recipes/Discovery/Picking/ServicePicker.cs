@@ -164,7 +164,6 @@ internal sealed class ServicePicker : IServicePicker
         _changed = null;
     }
 
-    /// <summary>A call in flight.</summary>
     internal sealed class Call : IServiceCall
     {
         private readonly ServicePicker _picker;
