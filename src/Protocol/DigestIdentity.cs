@@ -20,7 +20,7 @@ public static class DigestIdentity
     /// <returns>The user name, a colon, and the Base64-encoded hash of the credentials.</returns>
     public static string Create(ReadOnlySpan<byte> credentials, HashAlgorithmName algorithm)
     {
-        // Apache turns the bytes into a string first and hashes that string's bytes, so invalid UTF-8 is hashed as U+FFFD.
+        // Apache decodes the bytes first and hashes that string's bytes, so invalid UTF-8 is hashed as U+FFFD.
         string text = JuteReader.TextOf(credentials);
         byte[] hash = CryptographicOperations.HashData(algorithm, Encoding.UTF8.GetBytes(text));
         int colon = text.IndexOf(':');

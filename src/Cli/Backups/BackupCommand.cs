@@ -6,7 +6,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Downloads a snapshot from a serving member, verifies it, and only then gives it its name.</summary>
+/// <summary>Downloads a snapshot from a serving member to a temporary file, verifies it, and then renames it.</summary>
 internal sealed class BackupCommand : CliCommand
 {
     private const int MaxErrorBytes = 64 << 10;
@@ -150,7 +150,9 @@ internal sealed class BackupCommand : CliCommand
         await file.FlushAsync(cancellationToken);
     }
 
-    /// <summary>Tells a broken connection from a failure of the local disk. Only after the first is another server tried.</summary>
+    /// <summary>
+    /// Distinguishes a broken connection from a failure of the local disk. Another server is tried only after a broken connection.
+    /// </summary>
     private static async Task<int> ReadAsync(Stream body, byte[] buffer, CancellationToken cancellationToken)
     {
         try
@@ -175,7 +177,7 @@ internal sealed class BackupCommand : CliCommand
         }
         catch (JsonException)
         {
-            // The status code is all that this server says.
+            // The response has no readable message, so report only the status code.
         }
 
         string reason = $"{server.Authority}: {(string.IsNullOrEmpty(error) ? $"HTTP status {(int)response.StatusCode}" : error.TrimEnd('.'))}.";

@@ -6,11 +6,11 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Describes a verified backup without its tree, so that two backups can be compared in the memory that one needs.</summary>
+/// <summary>Describes a verified backup without its tree, so that comparing two backups loads only one tree at a time.</summary>
 /// <param name="Zxid">The last transaction.</param>
 /// <param name="Znodes">The number of znodes.</param>
 /// <param name="Ensemble">The ensemble's identity. It is empty for a standalone server and for Apache ZooKeeper.</param>
-/// <param name="Since">Without an identity, the creation time of the oldest top-level znode, which tells two histories apart.</param>
+/// <param name="Since">Without an identity, the creation time of the oldest top-level znode, which distinguishes two histories.</param>
 internal sealed record BackupSummary(Zxid Zxid, int Znodes, Guid Ensemble, long Since)
 {
     /// <summary>Loads and verifies a backup file.</summary>

@@ -5,7 +5,7 @@ namespace Coordination.Cli.Backups;
 /// <summary>Runs the server's synchronous file code for a command.</summary>
 internal static class Blocking
 {
-    /// <summary>Runs work on its own thread while progress shows, and gives a refusal its exit code.</summary>
+    /// <summary>Runs work on its own thread while progress is shown, and maps the server code's errors to exit codes.</summary>
     /// <remarks>Cancellation only ends the wait, so pass a token only for work that changes nothing.</remarks>
     public static async Task<T> RunAsync<T>(Invocation call, string activity, Func<T> work, CancellationToken cancellationToken)
     {

@@ -4,7 +4,9 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Reads a server's directories from its <c>zoo.cfg</c>. Other settings are not validated, because they can need lost files.</summary>
+/// <summary>
+/// Reads a server's directories from its <c>zoo.cfg</c>. Other settings are not validated, because they may refer to files that were lost.
+/// </summary>
 internal static class ConfiguredDirectories
 {
     /// <param name="file">The full path of the file.</param>

@@ -5,15 +5,14 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Builds the data directories of a new ensemble. All of them receive the same snapshot, and so one identity and one epoch.</summary>
-/// <param name="call">The command.</param>
-/// <param name="source">The backup or data directory.</param>
-/// <param name="targets">The directories of the new members.</param>
+/// <summary>
+/// Builds the data directories of a new ensemble. All of them receive the same snapshot, and so one identity and one epoch.
+/// </summary>
 internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOnlyList<StorageOptions> targets)
 {
     /// <summary>
-    /// How long the members of one restore can take to join. Later, its snapshot is a backup like any other: the ensemble has probably
-    /// issued tokens since, and an empty directory cannot show that.
+    /// The time within which members can join a restore. After that, its snapshot is treated as an ordinary backup: the ensemble has
+    /// probably issued fencing tokens since, which an empty directory cannot reveal.
     /// </summary>
     private const long JoinMilliseconds = 24 * 60 * 60 * 1000;
 
@@ -84,7 +83,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
 
     private static bool IsRecent(RecoveredState state) => Now - RestoredState.TimeOf(state) < JoinMilliseconds;
 
-    /// <summary>Describes a target that does not look like the whole of a member's old data, or returns null.</summary>
+    /// <summary>Returns a warning if a target does not seem to contain all of a member's old data, or else null.</summary>
     private string? DoubtAbout(StorageOptions target)
     {
         if (!RestoreTarget.HasData(Disk, target))

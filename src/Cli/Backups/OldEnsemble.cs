@@ -8,8 +8,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Cli.Backups;
 
 /// <summary>
-/// Looks for signs that the old ensemble is still running. Two ensembles would grant the same lock twice. Silence is no proof, because a
-/// running server may only be unreachable from here.
+/// Looks for signs that the old ensemble is still running. Two ensembles would grant the same lock twice. No response proves nothing,
+/// because a running server may be unreachable from this machine.
 /// </summary>
 internal static class OldEnsemble
 {
@@ -20,7 +20,7 @@ internal static class OldEnsemble
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Refuses a directory whose lock a server holds. The directory is not changed.</summary>
+    /// <summary>Throws if a server holds the directory's lock. The directory is not changed.</summary>
     public static void RequireUnlocked(StorageOptions storage)
     {
         string path = Path.Combine(storage.DataDirectory, DataDirectoryLock.FileName);
@@ -37,11 +37,11 @@ internal static class OldEnsemble
         }
     }
 
-    /// <summary>Refuses if a member in the tree's member list, or a server of the configured connection, accepts a connection.</summary>
-    /// <returns>The addresses that did not.</returns>
+    /// <summary>Throws if a member in the tree's member list, or a server of the configured connection, accepts a connection.</summary>
+    /// <returns>The addresses that were unreachable.</returns>
     public static async Task<string[]> RequireSilentAsync(Invocation call, DataTree tree, CancellationToken cancellationToken)
     {
-        // A member listens on its election port in every state. The default server is not asked, because nothing says that it is related.
+        // A member listens on its election port in every state. The default server is skipped, because it may be unrelated.
         IEnumerable<QuorumAddress> members = ReconfigOperation.Shown(tree)?.Members.SelectMany(static member => member.Addresses) ?? [];
         DnsEndPoint[] addresses =
         [

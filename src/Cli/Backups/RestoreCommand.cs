@@ -86,7 +86,7 @@ internal sealed class RestoreCommand : CliCommand
             ZnodePath from = call.ResolvePath(subtree);
             ZnodePath into = call.Get(_into) is { } other ? call.ResolvePath(other) : from;
 
-            // The source comes first, because a busy server may be about to purge it.
+            // Load the source first, because a busy server may be about to purge its files.
             PastState past = await FindSource(call).LoadAsync(call, point, cancellationToken);
             SubtreeRestore subtreeRestore = new(call, past, call.Get(_overwrite), call.Get(_dryRun)) { SkipsCounters = call.Get(_noCounters) };
             await subtreeRestore.RunAsync(from, into, cancellationToken);
@@ -125,7 +125,7 @@ internal sealed class RestoreCommand : CliCommand
             throw CliException.Usage($"{other.Name} cannot be combined with {chosen.Name}.");
     }
 
-    /// <summary>An unset shell variable must not mean the working directory.</summary>
+    /// <summary>Resolves a path and rejects an empty one, so that an unset shell variable does not select the working directory.</summary>
     private static string Resolve(Invocation call, string path) =>
         string.IsNullOrWhiteSpace(path) ? throw CliException.Usage("The name of a file or directory is empty.") : call.ResolveFile(path);
 

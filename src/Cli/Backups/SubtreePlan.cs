@@ -7,7 +7,7 @@ using PastZnode = Coordination.Server.Tree.Znode;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Compares a past subtree with the running ensemble, and lists the writes that bring it back. It never plans a delete.</summary>
+/// <summary>Compares a past subtree with the running ensemble, and lists the writes that restore it. It never plans a delete.</summary>
 /// <param name="client">Reads the current znodes.</param>
 /// <param name="tree">The past tree.</param>
 /// <param name="overwrite">Whether an existing znode gets its past value and ACL.</param>
@@ -23,7 +23,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>The ACLs to set after the writes, because an ACL can forbid them.</summary>
     public List<(ZnodePath Path, Acl[] Acl)> Acls { get; } = [];
 
-    /// <summary>The sequence counters that must pass the restored names, including those of an earlier, interrupted run.</summary>
+    /// <summary>The sequence counters to raise above the restored names, including those of an earlier, interrupted run.</summary>
     public SequenceCounters Counters { get; } = new(maxSteps: 10_000_000);
 
     /// <summary>Existing znodes that differ and are overwritten.</summary>
@@ -140,7 +140,9 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
         }
     }
 
-    /// <summary>A number that the past counter had not reached is part of an ordinary name, such as a timestamp.</summary>
+    /// <summary>
+    /// Records a name's sequence number. A number above the past counter is part of an ordinary name, such as a timestamp.
+    /// </summary>
     private void AddNumber(PastZnode past, ZnodePath path)
     {
         if (SequenceCounters.NumberOf(path.Name) is { } number && number < past.Parent?.Stat.Cversion)

@@ -6,7 +6,6 @@ namespace Coordination.Cli.Contexts;
 /// <summary>The commands that manage saved connections.</summary>
 internal static class ContextCommands
 {
-    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
     public static IEnumerable<Command> All() =>
     [
         new CommandGroup(

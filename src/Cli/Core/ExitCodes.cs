@@ -5,7 +5,6 @@ namespace Coordination.Cli;
 /// <summary>The exit codes of the tool. Those up to 10 mean the same as the server's. docs/cli.md lists them all.</summary>
 internal static class ExitCodes
 {
-    /// <summary>The command succeeded.</summary>
     public const int Success = ExitCode.Stopped;
 
     /// <summary>An error that has no code of its own.</summary>

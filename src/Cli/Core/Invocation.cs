@@ -33,7 +33,6 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
     /// <summary>Whether the command runs in the shell, whose session outlives it.</summary>
     public bool InShell { get; init; }
 
-    /// <summary>Returns an option's value, or its default.</summary>
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);
 
     /// <summary>Returns an argument's value, or its default. An array argument receives everything after <c>--</c> unchanged.</summary>

@@ -6,7 +6,6 @@ namespace Coordination.Cli;
 /// <summary>Parses a command line, runs its command, and turns a failure into a message and an exit code.</summary>
 internal static class Tool
 {
-    /// <summary>Runs one command line.</summary>
     public static Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, CancellationToken cancellationToken) =>
         RunAsync(new(), arguments, terminal, shell: null, cancellationToken);
 
@@ -72,6 +71,6 @@ internal static class Tool
         return code;
     }
 
-    // The SDK's messages name its own option.
+    // Replaces the SDK's option name in a message with the tool's.
     private static string InToolTerms(string message) => message.Replace("MaxRequestSize", "--max-request-size", StringComparison.Ordinal);
 }

@@ -56,7 +56,7 @@ internal static class Typos
                 ?? " Put '--' before a value that starts with '-'.");
     }
 
-    // Users bring the command names of Apache's shell and of other tools.
+    // Maps the command names of Apache's shell and of other tools to this tool's commands.
     private static string? Equivalent(Command group, string name) => (group.Name, name.ToUpperInvariant()) switch
     {
         ("coordination" or "config" or "context", "DELETE" or "DEL" or "REMOVE") => "rm",

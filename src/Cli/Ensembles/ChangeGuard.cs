@@ -6,8 +6,8 @@ using Coordination.Protocol;
 namespace Coordination.Cli.Ensembles;
 
 /// <summary>
-/// Refuses a change of members that adds a voter that is not running, or that gives up the last fault tolerance. The servers check only
-/// that a bare majority of the new voters is running.
+/// Rejects a membership change that adds a voter that is not running, or that leaves no fault tolerance. The servers check only that a
+/// majority of the new voters is running.
 /// </summary>
 internal static class ChangeGuard
 {
@@ -29,7 +29,7 @@ internal static class ChangeGuard
         if (changed is null && before.Length == after.Length)
             return null;
 
-        // Through a tunnel to one follower, the silence of the others proves nothing, so they count as running.
+        // Through a tunnel to one follower, the other members are unreachable even if they are running, so assume that they are.
         bool isTunnel = status.Leader?.Diagnostics.ContainsKey("in_sync") != true
             && status.Servers.Count(static server => server.Role != ServerRole.Unreachable) == 1
             && !await AnyAcceptsAsync(before, cancellationToken);
@@ -87,7 +87,7 @@ internal static class ChangeGuard
         return await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split ? throw Refusal(split.Message) : status;
     }
 
-    /// <summary>Says why a server cannot vote under this address, or returns null.</summary>
+    /// <summary>Returns why a server cannot vote at this address, or null.</summary>
     private static async Task<string?> ExamineAsync(
         QuorumMember joining, QuorumMember[] voters, EnsembleStatus status, CancellationToken cancellationToken)
     {
@@ -105,7 +105,9 @@ internal static class ChangeGuard
                 + "and name all servers in --server.";
     }
 
-    /// <summary>Relies on the leader or the server itself. If neither can be asked, an open election port has to do.</summary>
+    /// <summary>
+    /// Whether a voter is running, according to the leader or the voter itself. If neither responds, an open election port counts.
+    /// </summary>
     private static async Task<bool> IsRunningAsync(QuorumMember member, EnsembleStatus status, CancellationToken cancellationToken)
     {
         string[]? inSync = status.Leader?.Diagnostics.GetValueOrDefault("in_sync")?.Split(',');

@@ -5,7 +5,6 @@ namespace Coordination.Cli.Ensembles;
 /// <summary>The commands that examine and change a running ensemble.</summary>
 internal static class EnsembleCommands
 {
-    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
     public static IEnumerable<Command> All() =>
     [
         new StatusCommand(),

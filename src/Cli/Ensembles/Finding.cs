@@ -14,8 +14,4 @@ internal enum Severity
 }
 
 /// <summary>One result of <c>doctor</c>.</summary>
-/// <param name="Severity">How urgent it is.</param>
-/// <param name="Check">The stable name of the check, for scripts.</param>
-/// <param name="Message">What was found.</param>
-/// <param name="Advice">What to do.</param>
 internal sealed record Finding(Severity Severity, string Check, string Message, string Advice);

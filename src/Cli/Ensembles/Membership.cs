@@ -82,7 +82,7 @@ internal static class Membership
                 [Text(member.Id), member.Role, member.Host, Text(member.QuorumPort), Text(member.ElectionPort), member.ClientAddress ?? "-"]));
     }
 
-    /// <summary>Says what is wrong with the number of voters, or returns null.</summary>
+    /// <summary>Returns advice if the number of voters is unsuitable, or else null.</summary>
     public static string? VoterAdvice(QuorumConfiguration list) => list.Members.Count(static member => member.IsParticipant) switch
     {
         _ when list.IsHierarchical => null,

@@ -22,7 +22,7 @@ internal static class SecurityChecks
             if (files.ClientCertificateContext is { } own)
                 certificates.Add(($"The client certificate {tls.CertificateFile}", ExpiryOf(own.TargetCertificate)));
 
-            // A bundle may hold retired roots, so only the one that lasts longest counts.
+            // A bundle may contain retired roots, so check only the root that expires last.
             if (files.CertificateChainPolicy is { } trust)
                 certificates.Add(($"The certificate authority in {tls.AuthoritiesFile}", trust.CustomTrustStore.Max(ExpiryOf)));
         }

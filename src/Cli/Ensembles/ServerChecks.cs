@@ -30,7 +30,7 @@ internal static class ServerChecks
                 "Run the check again. If the lag stays, check the member's disk and network.");
         }
 
-        // The first requests after a start are slow, so a short history says nothing.
+        // The first requests after a start are slow, so the average is meaningful only after many requests.
         if (server.AverageLatency > MaxAverageLatency && server.PacketsReceived >= 100)
         {
             yield return new(Severity.Warning, "latency",
@@ -42,7 +42,7 @@ internal static class ServerChecks
             yield return finding;
     }
 
-    /// <summary>Names the checks that could not run, so that silence does not look like health.</summary>
+    /// <summary>Reports the checks that could not run, so that missing findings are not mistaken for health.</summary>
     public static IEnumerable<Finding> Skipped(EnsembleStatus status)
     {
         string Names(Func<EnsembleServer, bool> condition) =>

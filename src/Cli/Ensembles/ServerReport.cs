@@ -21,7 +21,7 @@ internal static class ServerReport
                 "Read its log. A Coordination server also reports the cause here if 4lw.commands.whitelist has mntr or diag.");
         }
 
-        // What a serving member has logged may be over by now.
+        // The problems in a serving member's log may already be resolved.
         foreach (Entry entry in log)
         {
             yield return new(

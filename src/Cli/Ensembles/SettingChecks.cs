@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The check of <c>doctor</c> for settings that risk data or let strangers in.</summary>
+/// <summary>The check of <c>doctor</c> for settings that risk data loss or allow unauthenticated access.</summary>
 internal static class SettingChecks
 {
     private static readonly Rule[] Rules =

@@ -10,7 +10,9 @@ internal static class SplitCheck
     private const string IdentityPrefix = "ensemble=";
     private const int IdentityLength = 32;
 
-    /// <summary>Returns the error, or null if nothing shows two ensembles. <paramref name="client"/> is the source of the status.</summary>
+    /// <summary>
+    /// Returns an error if the servers belong to several ensembles, or else null. <paramref name="client"/> supplied the status.
+    /// </summary>
     public static async Task<Finding?> RunAsync(
         Invocation call, ICoordinationClient client, EnsembleStatus status, CancellationToken cancellationToken)
     {
@@ -63,7 +65,9 @@ internal static class SplitCheck
             : null;
     }
 
-    /// <summary>Asks again, because the first replies may have come from before and after a leadership transfer.</summary>
+    /// <summary>
+    /// Checks again whether both servers lead, because the first replies may have come from before and after a leadership transfer.
+    /// </summary>
     private static async Task<bool> BothLeadAsync(
         Invocation call, ICoordinationClient client, View one, View other, CancellationToken cancellationToken)
     {
@@ -122,6 +126,6 @@ internal static class SplitCheck
         }
     }
 
-    /// <summary>What one server says about its ensemble. The members are given by their election addresses.</summary>
+    /// <summary>One server's view of its ensemble. Members are identified by their election addresses.</summary>
     private sealed record View(EnsembleServer Server, string? Identity, HostPort[] Members, long? ServerId);
 }

@@ -82,7 +82,7 @@ internal static class ZnodeChecks
         {
             stat = await client.ExistsAsync(path, cancellationToken) ?? default;
 
-            // A list that is already a finding is not fetched, because reading it is what burdens the server.
+            // Do not fetch a list that is already too long, because reading it would load the server.
             return lists && stat.NumChildren is > 0 and < ManyChildren
                 ? new(path, stat, (await client.GetChildrenAsync(path, cancellationToken)).Names)
                 : new(path, stat, []);

@@ -18,7 +18,7 @@ internal sealed class ChildProcess : IDisposable
     private readonly Process _process;
     private readonly PosixSignalRegistration? _reaper;
 
-    /// <summary>What earlier commands of a shell left running. Null if the tool does not adopt orphans.</summary>
+    /// <summary>The processes that earlier commands of a shell left running. Null if the tool does not adopt orphans.</summary>
     private readonly HashSet<(int Id, string Started)>? _unrelated;
 
     /// <summary>Descendants that were seen earlier. Without adoption, they cannot be found once their parent has ended.</summary>

@@ -3,7 +3,9 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Formats the holders and waiters of locks and elections. A contender whose znode cannot be read has only a place.</summary>
+/// <summary>
+/// Formats the holders and waiters of locks and elections. A contender whose znode cannot be read has only a queue position.
+/// </summary>
 internal static class ContenderFormat
 {
     public static readonly string[] Headers = ["Identity", "Since", "Age", "Session", "Fencing token"];

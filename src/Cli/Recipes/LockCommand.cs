@@ -107,7 +107,7 @@ internal sealed class LockCommand : CliCommand
     {
         (string name, string[] command) = (call.Get(_name), call.Get(_command));
 
-        // Without the separator, the tool would take the command's options for its own.
+        // Without the separator, the tool would parse the command's options as its own.
         int afterSeparator = call.Parsed.Tokens.SkipWhile(static token => token.Type != TokenType.DoubleDash).Count() - 1;
         if (name.Length == 0 || command is [] or ["", ..] || afterSeparator != command.Length)
             throw CliException.Usage("Give one lock name, then '--' and the command, as in 'coordination lock deploy -- ./deploy.sh'.");
@@ -131,7 +131,7 @@ internal sealed class LockCommand : CliCommand
         }
         catch (CoordinationException)
         {
-            // The timeout is the result, whether or not the holder can be named.
+            // Report the timeout even if the holder cannot be identified.
             holder = "";
         }
 

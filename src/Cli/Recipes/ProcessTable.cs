@@ -6,7 +6,7 @@ namespace Coordination.Cli.Recipes;
 /// <summary>A process of this machine.</summary>
 /// <param name="Id">Its ID.</param>
 /// <param name="Parent">The ID of its parent.</param>
-/// <param name="Started">Its start time in any format. It tells the process from a later one with the same ID.</param>
+/// <param name="Started">Its start time in any format. It distinguishes the process from a later one with the same ID.</param>
 /// <param name="HasEnded">Whether it has ended, but its parent has not yet collected its exit code.</param>
 internal sealed record ProcessEntry(int Id, int Parent, string Started, bool HasEnded);
 

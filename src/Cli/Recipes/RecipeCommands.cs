@@ -5,7 +5,6 @@ namespace Coordination.Cli.Recipes;
 /// <summary>The commands for locks, elections, services and scheduled jobs.</summary>
 internal static class RecipeCommands
 {
-    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
     public static IEnumerable<Command> All() =>
         [new LocksCommand(), new LockCommand(), new LeadersCommand(), new ServicesCommand(), JobsCommand.CreateGroup()];
 }

@@ -55,7 +55,7 @@ internal abstract class ScanCommand : CliCommand
 
     protected abstract Listing List(RecipeReport report);
 
-    /// <summary>A user who passes a lock's name must not conclude that the lock is free.</summary>
+    /// <summary>A hint for a user who passes a lock's name instead of its path, and might conclude that the lock is free.</summary>
     private string NameHint(string? given) =>
         given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
 

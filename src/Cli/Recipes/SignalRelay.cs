@@ -16,8 +16,6 @@ internal sealed class SignalRelay : IDisposable
     private ChildProcess? _child;
     private bool _isDisposed;
 
-    /// <param name="ownsProcess">Whether the signals of the process are meant for this command.</param>
-    /// <param name="cancellationToken">A token whose cancellation counts as SIGTERM.</param>
     public SignalRelay(bool ownsProcess, CancellationToken cancellationToken)
     {
         _registrations.Add(cancellationToken.Register(() => Receive(Posix.Terminate)));

@@ -21,7 +21,7 @@ internal sealed class CertificateAuthority : IDisposable
 
     public CertificateAuthority(string name)
     {
-        // The suffix keeps the roots of two ensembles apart in one trust store.
+        // The suffix distinguishes the roots of two ensembles in one trust store.
         var request = new CertificateRequest($"CN={name} {RandomNumberGenerator.GetHexString(8)}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));

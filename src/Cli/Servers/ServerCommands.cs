@@ -6,7 +6,6 @@ namespace Coordination.Cli.Servers;
 /// <summary>The commands that create, run and examine a server on this machine.</summary>
 internal static class ServerCommands
 {
-    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
     public static IEnumerable<Command> All() =>
     [
         new ServeCommand(),

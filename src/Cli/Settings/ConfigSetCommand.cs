@@ -71,13 +71,16 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         }
         catch (InvalidDataException)
         {
-            // This adds the tool's advice to the message.
+            // Validate here, so that the error includes the tool's advice.
             SettingStore.RequireValid((await store.ReadStoredAsync(cancellationToken)).Snapshot);
             throw;
         }
     }
 
-    /// <summary>Environment variables, paths and Java properties separate sections with characters that are ordinary in a key.</summary>
+    /// <summary>
+    /// Finds an existing key that differs only in its separators. Environment variables, paths and Java properties use separators that are
+    /// ordinary characters in a key.
+    /// </summary>
     private static string? FindLookalike(IReadOnlyDictionary<string, string?> stored, string key)
     {
         static string Normalize(string text) => text.Replace("__", ":", StringComparison.Ordinal).Replace('/', ':').Replace('.', ':');

@@ -5,7 +5,6 @@ namespace Coordination.Cli.Settings;
 /// <summary>The commands that read and write live configuration.</summary>
 internal static class SettingCommands
 {
-    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
     public static IEnumerable<Command> All() =>
     [
         new CommandGroup(

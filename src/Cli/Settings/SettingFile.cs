@@ -19,7 +19,7 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
         string name = file == "-" ? "Standard input" : file;
         string text = await call.ReadTextAsync(file, MaxBytes, cancellationToken);
 
-        // This parse locates syntax errors in the same words as for the other commands.
+        // Parse here first, so that syntax errors have the same wording as in the other commands.
         using (JsonDocument document = InputFile.ParseJson(text, name))
         {
             if (SizeOfKeys(document.RootElement, 0) > MaxKeyCharacters)

@@ -37,7 +37,7 @@ internal static partial class AclText
             Letters.Where(l => letters.Contains(l.Letter)).Aggregate(Permissions.None, static (all, l) => all | l.Permission);
         var entry = new Acl(permissions, text[..first], text[(first + 1)..last]);
 
-        // The server accepts any text as a hash, and nobody could then authenticate as the entry's user.
+        // The server accepts any text as a hash, but no password would then match the entry.
         return entry.Scheme != "digest" || (entry.Id!.Split(':') is [_, var hash] && Base64.IsValid(hash, out int length) && length >= 20)
             ? entry
             : throw CliException.Usage(

@@ -5,7 +5,6 @@ namespace Coordination.Cli.Znodes;
 /// <summary>The commands that read and write znodes.</summary>
 internal static class ZnodeCommands
 {
-    /// <summary>Creates the commands, in the order in which the help lists them.</summary>
     public static IEnumerable<Command> All() =>
     [
         new ListCommand(), new TreeCommand(), new GetCommand(), new SetCommand(), new CreateCommand(), new RemoveCommand(), new StatCommand(),

@@ -65,8 +65,8 @@ public readonly record struct ElectionNotification(
     public int HeartbeatTimeout { get; init; }
 
     /// <summary>
-    /// Gets the text that follows the configuration, or <see langword="null"/> if there is none. Coordination servers use it to tell each
-    /// other which ensemble they belong to. Apache ZooKeeper ignores it.
+    /// Gets the text that follows the configuration, or <see langword="null"/> if there is none. Coordination servers use it to identify
+    /// their ensemble. Apache ZooKeeper ignores it.
     /// </summary>
     public string? Extension { get; init; }
 

@@ -64,7 +64,7 @@ internal static class AdminHttp
     {
         try
         {
-            // The loaders, and the client after them, read a file of any size.
+            // Check the size first, because the certificate loaders and the client would read a file of any size.
             _ = file is null ? null : InputFile.ReadSmall(file);
             return file is null ? null : read(file);
         }

@@ -56,7 +56,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             CoordinationOptions options = await CreateOptionsAsync(cancellationToken);
             configure?.Invoke(options);
 
-            // The client allows each server its whole ConnectTimeout. One silent server must leave time to try the others.
+            // The client allows each server the whole ConnectTimeout, so divide it: an unresponsive server must leave time for the others.
             int servers = options.ConnectionString.Split('/')[0].Split(',', StringSplitOptions.RemoveEmptyEntries).Length;
             _attempts = Math.Max(1, Math.Min(servers, (int)(options.ConnectTimeout / MinimumAttempt)));
             options.ConnectTimeout /= _attempts;
@@ -91,7 +91,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         }
     }
 
-    /// <summary>Returns a mistake in the TLS options, for a command that asked the servers with a client of its own and reached none.</summary>
+    /// <summary>Diagnoses the TLS options for a command that used its own client and reached no server.</summary>
     public async Task<string?> FindTlsMistakeAsync(CancellationToken cancellationToken)
     {
         if (_withSecrets is null or { Server: null, Admin: not null } || _client is not null)

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Coordination.Cli;
 
-/// <summary>What the command line and the environment say about the connection.</summary>
+/// <summary>The connection settings from the command line and the environment.</summary>
 /// <param name="Flags">The settings on the command line.</param>
 /// <param name="Context">The value of <c>--context</c>.</param>
 internal sealed record ConnectionRequest(ConnectionContext Flags, string? Context);

@@ -55,11 +55,11 @@ internal static class TlsDiagnosis
                 await tls.AuthenticateAsClientAsync(OptionsFor(address.IdnHost, reply), cancellationToken);
             await stream.WriteAsync("ruok"u8.ToArray(), cancellationToken);
 
-            // A TLS server would wait for the rest of what it takes for a record.
+            // A TLS server would treat the command as the start of a record and wait for the rest.
             if (!withTls)
                 client.Client.Shutdown(SocketShutdown.Send);
 
-            // A server that does not allow the command says so in text. A TLS alert starts with a control character.
+            // A plain-text server replies with text, even if it does not allow the command. A TLS alert starts with a control character.
             byte[] first = new byte[1];
             reply.HasAnswered = await stream.ReadAsync(first, cancellationToken) == 1 && char.IsAsciiLetter((char)first[0]);
         }

@@ -12,7 +12,7 @@ internal static class InputFile
     private const int SmallLimit = 16 * 1024 * 1024;
     private const int MaxJsonDepth = 64;
 
-    /// <summary>The bytes, the text, the parsed JSON and the result of a file are in memory together.</summary>
+    /// <summary>The memory needed per byte of a file: its bytes, text, parsed JSON and result are all in memory together.</summary>
     private const int MemoryPerByte = 12;
 
     private static readonly JsonDocumentOptions Lenient =
@@ -61,8 +61,6 @@ internal static class InputFile
     }
 
     /// <summary>Decodes UTF-8, UTF-16 or UTF-32, with or without a byte-order mark, and anything else as Windows-1252.</summary>
-    /// <param name="bytes">The content of the file.</param>
-    /// <param name="name">The file's name, for messages.</param>
     public static string Decode(ReadOnlySpan<byte> bytes, string name)
     {
         Encoding encoding = bytes switch
@@ -103,7 +101,7 @@ internal static class InputFile
         }
     }
 
-    // The parser throws the same exception as for a syntax error.
+    // Checks the depth separately, because the parser throws the same exception for too much nesting as for a syntax error.
     private static bool IsTooDeep(string text)
     {
         var options = new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = MaxJsonDepth + 1 };

@@ -112,7 +112,7 @@ internal static class JsonText
         }
     }
 
-    // The native build would write an empty object for any other type, so every build refuses it.
+    // The Native AOT build would write an empty object for any other type, so every build throws for it.
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ConfigurationKeyChange))]
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The project file keeps all of this assembly's types.")]
     private static Member[] MembersOf(Type type) => type.Assembly != typeof(JsonText).Assembly && type != typeof(ConfigurationKeyChange)

@@ -117,7 +117,6 @@ internal sealed class Output(Terminal terminal, bool isJson)
     public void Note(string message) =>
         WriteError(isJson ? Serialize(new { Note = message }) : SafeText.Line(message) + Environment.NewLine);
 
-    /// <summary>Writes a warning to standard error.</summary>
     public void Warning(string message) =>
         WriteError(isJson ? Serialize(new { Warning = message }) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
 

@@ -14,7 +14,6 @@ namespace Coordination.Cli.Znodes;
 /// <param name="maxSteps">The limit for all counters together. Each step takes about 100 bytes of log on every member.</param>
 internal sealed class SequenceCounters(long maxSteps)
 {
-    /// <summary>The length of a sequence number.</summary>
     public const int Digits = 10;
 
     private const string SkipName = "--no-counters";
@@ -59,7 +58,7 @@ internal sealed class SequenceCounters(long maxSteps)
     /// <summary>The znodes under which <see cref="RaiseAsync"/> creates and deletes a child.</summary>
     public HashSet<ZnodePath> Parents() => [.. _behind.Select(static counter => counter.Parent)];
 
-    /// <summary>Reports the work, and drops what is too expensive or what the user does not want.</summary>
+    /// <summary>Reports the work, and skips the counters that are too expensive to raise or that the user declines.</summary>
     public void Confirm(Invocation call, bool skips)
     {
         _behind.Sort(static (a, b) => a.Steps.CompareTo(b.Steps));

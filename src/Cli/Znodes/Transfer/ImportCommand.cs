@@ -79,7 +79,7 @@ internal sealed class ImportCommand : CliCommand
         }
         finally
         {
-            // Also after a failure or Ctrl+C, so that no znode keeps a wider ACL than the exported one.
+            // Set the ACLs even after a failure or Ctrl+C, so that no znode keeps a wider ACL than the exported one.
             var created = writes.Take(writer.Applied).Select(static write => write.Path).ToHashSet();
             IEnumerable<ExportedZnode> widened = plan.Widened.Where(znode => created.Contains(znode.Path));
             await SubtreeWalker.PipelineAsync(widened, z => client.SetAclAsync(z.Path, z.Acl!, 0, CancellationToken.None).AsTask())

@@ -26,7 +26,9 @@ internal sealed class ImportPlan
     /// <summary>The znodes that have another value, with their current version.</summary>
     public List<(ExportedZnode Znode, int Version)> Different { get; } = [];
 
-    /// <summary>The sequence counters that must pass the imported names. The limit is low, because a name may only look sequential.</summary>
+    /// <summary>
+    /// The sequence counters to raise above the imported names. The limit is low, because a name may only look sequential.
+    /// </summary>
     public SequenceCounters Counters { get; } = new(maxSteps: 1_000_000);
 
     public int Unchanged { get; private set; }
@@ -69,7 +71,7 @@ internal sealed class ImportPlan
         plan._raised = plan.Counters.Parents();
         return plan;
 
-        // A parent that the export does not list only has to exist, which the client may be unable to read.
+        // A parent that the export does not list only has to exist. Its data may be unreadable.
         async Task<(ZnodePath, Znode?)> ReadAsync(ZnodePath path)
         {
             try

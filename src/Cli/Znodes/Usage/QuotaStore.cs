@@ -92,7 +92,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
         }
         catch (CoordinationException e) when (e.Code is ErrorCode.NotEmpty or ErrorCode.NoAuth)
         {
-            // The parent holds another quota, or is not this client's to delete. An empty one has no effect.
+            // The parent contains another quota, or this client may not delete it. An empty parent is harmless.
         }
     }
 
