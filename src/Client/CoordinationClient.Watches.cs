@@ -35,15 +35,15 @@ public sealed partial class CoordinationClient
     public ValueTask WaitUntilDeletedAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
         ReadyParts is { } parts ? new DeletionWait(parts.Reads).RunAsync(path, cancellationToken) : OpenAndWaitUntilDeletedAsync(path, cancellationToken);
 
-    /// <summary>Waits like <see cref="WaitUntilDeletedAsync"/>, and returns the siblings if the server sends them with the event.</summary>
-    /// <remarks>
-    /// This saves a waiter in a queue of ephemeral znodes one round trip. A Coordination server sends the siblings after a delete outside a
-    /// transaction, if there are at most 64, this session owns one of them and it may read the parent. Other servers never do.
-    /// </remarks>
-    /// <param name="path">The path of the znode.</param>
-    /// <param name="cancellationToken">A token that cancels the wait and removes the watch.</param>
-    /// <returns>The parent's children directly after the delete, or <see langword="null"/> if the caller has to list them.</returns>
-    /// <exception cref="SessionLostException">The session ended during the wait, so the caller's ephemeral znodes are lost.</exception>
+    /// <inheritdoc/>
+    public async ValueTask<IZnodeChangeTracker?> TryTrackChangesAsync(
+        IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default)
+    {
+        await LeaveContext.Now();
+        return await ZnodeChangeTracker.TryStartAsync(this, roots, onChange, cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public async ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
@@ -61,7 +61,7 @@ public sealed partial class CoordinationClient
         await new DeletionWait(parts.Reads).RunAsync(path, cancellationToken);
     }
 
-    // A subscription may come before it is known where to connect, and may end before that too.
+    // A subscription can start, and even end, before the servers' addresses are known.
     private SingleAssignmentDisposable SubscribeWhenOpen<T>(IObserver<T> observer, Func<WatchEngine, IObserver<T>, IDisposable> subscribe) =>
         SubscribeWhenOpen(observer, static parts => parts.Engine, subscribe);
 
@@ -90,7 +90,7 @@ public sealed partial class CoordinationClient
         }
         catch (Exception e)
         {
-            // The end of the client completes a stream, before it has begun too.
+            // Closing the client completes a stream, even one that has not started yet.
             new FailedDelivery<T>(observer, _log).Complete(e is ObjectDisposedException ? null : e);
             return;
         }

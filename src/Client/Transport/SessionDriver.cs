@@ -14,7 +14,6 @@ internal sealed class SessionDriver(
     Connector connector,
     RequestPipeline requests,
     CredentialList credentials,
-    SaslAuthenticator? sasl,
     ClientTime time,
     ILogger log,
     ClientMetrics metrics)
@@ -26,8 +25,9 @@ internal sealed class SessionDriver(
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    // System waits pause while the machine is suspended, but the session deadline does not. Starting to hold a session does not wake the
-    // thread to apply this limit; the response that the caller awaits does. A reservation becomes a hold without one, so it counts too.
+    // System waits pause while the machine is suspended, but the session deadline does not, so waits are short during a hold. Starting a
+    // hold does not wake the thread to apply this limit: the response that the caller awaits does. A reservation can become a hold without
+    // a response, so the limit also applies to reservations.
     private static readonly TimeSpan MaxWaitWhileHeld = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
@@ -42,6 +42,9 @@ internal sealed class SessionDriver(
     private bool _isCloseSent;
     private TimeSpan _closeBy;
     private TimeSpan _outageSince;
+
+    /// <summary>Authenticates each connection, or null if SASL is off.</summary>
+    public SaslAuthenticator? Sasl { private get; init; }
 
     /// <summary>The current connection or connection attempt.</summary>
     public ServerConnection? Connection => _connection ?? connector.Attempt;
@@ -231,7 +234,7 @@ internal sealed class SessionDriver(
 
         if (connection.Stage is ConnectionStage.AcquiringTicket or ConnectionStage.Authenticating)
         {
-            sasl!.HandleReply(ref reader);
+            Sasl!.HandleReply(ref reader);
             return;
         }
 
@@ -283,14 +286,14 @@ internal sealed class SessionDriver(
     private void Adopt(ServerConnection connection, TimeSpan now)
     {
         _connection = connection;
-        if (sasl is null)
+        if (Sasl is null)
         {
             BeginHandshake(connection, now);
             return;
         }
 
-        connection.Enter(ConnectionStage.AcquiringTicket, now + sasl.TicketTimeout);
-        sasl.Start(connection, OnSaslStep);
+        connection.Enter(ConnectionStage.AcquiringTicket, now + Sasl.TicketTimeout);
+        Sasl.Start(connection, OnSaslStep);
     }
 
     private void BeginHandshake(ServerConnection connection, TimeSpan now)
@@ -304,8 +307,9 @@ internal sealed class SessionDriver(
         connection.Enter(ConnectionStage.Handshaking, now + connector.HandshakeTimeout);
         connection.Write(session.BeginHandshake(now), default(EmptyRecord));
 
-        // The close does not wait for the response. If only responses are being lost, each handshake alone would prolong the old session.
-        if (session.ClosesOldSession && sasl is null)
+        // Send the close without waiting for the handshake's response. If responses are being lost, each handshake would otherwise prolong
+        // the old session.
+        if (session.ClosesOldSession && Sasl is null)
             WriteCloseOldSession(connection, now);
     }
 
@@ -324,9 +328,9 @@ internal sealed class SessionDriver(
             session.Seen.SessionCreated();
         switch (result)
         {
-            case HandshakeResult.Created or HandshakeResult.Resumed or HandshakeResult.AttachedToClose when sasl is not null:
+            case HandshakeResult.Created or HandshakeResult.Resumed or HandshakeResult.AttachedToClose when Sasl is not null:
                 connection.Enter(ConnectionStage.Authenticating, now + connector.HandshakeTimeout);
-                sasl.SendToken(connection);
+                Sasl.SendToken(connection);
                 break;
             case HandshakeResult.Created or HandshakeResult.Resumed:
                 Establish(connection, now);
@@ -393,7 +397,7 @@ internal sealed class SessionDriver(
             reason = $"{reason.TrimEnd('.')} during the handshake; "
                 + $"its data may be older than this client's last seen zxid (0x{session.Seen.LastZxid:x})";
         requests.FailInFlight(reason);
-        if (sasl is not null)
+        if (Sasl is not null)
             AbandonAuthentication(connection.Stage, now);
         if (wasCutOff)
             session.Seen.HandshakeCutOff(now);
@@ -409,7 +413,9 @@ internal sealed class SessionDriver(
         RedialSameServer(now);
     }
 
-    /// <summary>The next handshake names a different session. The server is reachable, so it is tried again without a delay.</summary>
+    /// <summary>
+    /// Reconnects to the same server without a delay, because it is reachable and the next handshake is for a different session.
+    /// </summary>
     private void RedialSameServer(TimeSpan now)
     {
         ServerConnection connection = CloseConnection();
@@ -464,7 +470,7 @@ internal sealed class SessionDriver(
         _connection = null;
         connection.Dispose();
         credentials.ConnectionLost();
-        sasl?.Stop();
+        Sasl?.Stop();
         return connection;
     }
 
@@ -508,7 +514,7 @@ internal sealed class SessionDriver(
                 BeginHandshake(connection, now);
                 break;
             case SaslAction.Send:
-                sasl!.SendToken(connection);
+                Sasl!.SendToken(connection);
                 break;
             case SaslAction.Complete:
                 EndAuthentication(connection, now);
@@ -528,7 +534,7 @@ internal sealed class SessionDriver(
     // The session's deadline can pass during the exchange.
     private void EndAuthentication(ServerConnection connection, TimeSpan now)
     {
-        sasl!.Stop();
+        Sasl!.Stop();
         if (session.Id == 0 || now < session.MayCloseOldAt)
         {
             AttemptFailed(LostWhileConnecting, now);
@@ -546,7 +552,7 @@ internal sealed class SessionDriver(
 
     /// <summary>
     /// Updates the session after a failed attempt. A server may require SASL before it closes a lost session, but every handshake prolongs
-    /// that session. So failing attempts must not keep naming it, or its locks would never be released.
+    /// that session. Failing attempts must therefore stop attaching to it, or its locks would never be released.
     /// </summary>
     private void AbandonAuthentication(ConnectionStage stage, TimeSpan now)
     {

@@ -18,7 +18,9 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
 
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Changes to recipes that the walk has not reached. Stored alone, a new waiter would look like the holder.</summary>
+    /// <summary>
+    /// Changes to recipes that the walk has not reached. They are postponed, because a waiter without its queue would look like the holder.
+    /// </summary>
     private readonly HashSet<ZnodePath> _postponed = [];
 
     private int _visited;
@@ -32,7 +34,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     {
         while (true)
         {
-            using ZnodeChangeTracker? tracker = await TrackAsync(cancellationToken);
+            using IZnodeChangeTracker? tracker = await TrackAsync(cancellationToken);
             while (await PassAsync(tracker, cancellationToken))
             {
                 // Each pass ends when it is time for the next one.
@@ -45,13 +47,11 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     }
 
     /// <returns>Null if the server has no recursive watches or does not permit this one.</returns>
-    private async Task<ZnodeChangeTracker?> TrackAsync(CancellationToken cancellationToken)
+    private async Task<IZnodeChangeTracker?> TrackAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return reader.Client is CoordinationClient client
-                ? await ZnodeChangeTracker.TryStartAsync(client, [root], static () => { }, cancellationToken)
-                : null;
+            return await reader.Client.TryTrackChangesAsync([root], static () => { }, cancellationToken);
         }
         catch (AccessDeniedException)
         {
@@ -60,7 +60,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     }
 
     /// <returns>False if the tracker is no longer valid.</returns>
-    private async Task<bool> PassAsync(ZnodeChangeTracker? tracker, CancellationToken cancellationToken)
+    private async Task<bool> PassAsync(IZnodeChangeTracker? tracker, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
 
@@ -91,7 +91,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         return await FollowAsync(tracker, pause, cancellationToken);
     }
 
-    private async Task<bool> FollowAsync(ZnodeChangeTracker? tracker, TimeSpan duration, CancellationToken cancellationToken)
+    private async Task<bool> FollowAsync(IZnodeChangeTracker? tracker, TimeSpan duration, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
         {
@@ -104,7 +104,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         return true;
     }
 
-    private async Task<bool> ApplyChangesAsync(ZnodeChangeTracker? tracker, CancellationToken cancellationToken)
+    private async Task<bool> ApplyChangesAsync(IZnodeChangeTracker? tracker, CancellationToken cancellationToken)
     {
         if (tracker is null)
             return true;

@@ -18,8 +18,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     public static async Task<SubtreeSnapshot> ReadAsync(ICoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
     {
         // A tracker lets the read finish even while one key changes constantly.
-        if (client is CoordinationClient tracked
-            && await ZnodeChangeTracker.TryStartAsync(tracked, roots, static () => { }, cancellationToken) is { } tracker)
+        if (await client.TryTrackChangesAsync(roots, static () => { }, cancellationToken) is { } tracker)
         {
             using var reader = new IncrementalSubtreeReader(client, roots, tracker);
             if (await reader.TryReadAsync(everything: true, cancellationToken) is { } changes)
@@ -75,9 +74,6 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     }
 
     /// <summary>Checks the size of a configuration.</summary>
-    /// <param name="count">The number of znodes.</param>
-    /// <param name="root">The root, for the message.</param>
-    /// <returns>The error if there are more than <see cref="MaxZnodes"/>, otherwise null.</returns>
     public static InvalidDataException? SizeError(int count, ZnodePath root) =>
         count > MaxZnodes ? new($"The configuration under {root} exceeds the limit of {MaxZnodes} znodes. Use a smaller subtree.") : null;
 

@@ -8,13 +8,16 @@ namespace Coordination.Recipes;
 /// <param name="look">The contender's position.</param>
 /// <param name="reader">Tracks which children are nested locks.</param>
 /// <param name="check">The check, possibly still in flight, that the blockers are contenders and exist.</param>
-internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, QueueLook look, ContenderReader reader, Task<bool> check)
+internal sealed class BlockerWait(
+    ICoordinationClient client, ZnodePath path, Contender contender, int places, QueueLook look, ContenderReader reader, Task<bool> check)
 {
     /// <summary>The queue directly after the blocker left, if the server sent it with the event.</summary>
     public ZnodeChildren? Queue { get; private set; }
 
-    /// <summary>With one place, waits for the nearest blocker. With several, waits for any to leave; only one contender at a time does so.</summary>
-    public async Task RunAsync(Contender contender, int places, CancellationToken cancellationToken)
+    /// <summary>
+    /// Waits for the nearest blocker of a lock, or for any lease of a semaphore. Only one contender at a time waits for a lease.
+    /// </summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         // The reads before this wait may have been retried in a newer session.
         SessionInfo session = client.Session;
@@ -30,8 +33,8 @@ internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, Qu
                 return;
             }
 
-            // The blocker is nearly always a contender, so its watch is set in the round trip of the check.
-            Task<ZnodeChildren?> deleted = WaitUntilDeletedAsync(path / look.Place.Nearest!, either.Token);
+            // Set the watch without waiting for the check. This saves a round trip, and the blocker is rarely a nested lock.
+            Task<ZnodeChildren?> deleted = client.WaitUntilDeletedWithSiblingsAsync(path / look.Place.Nearest!, either.Token).AsTask();
             await ((Task)check).ConfigureAwait(Patience.Unthrowing);
             if (check.IsCompletedSuccessfully && (await check || !reader.FoundNested))
             {
@@ -44,17 +47,8 @@ internal sealed class BlockerWait(ICoordinationClient client, ZnodePath path, Qu
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && session.Lost.IsCancellationRequested)
         {
-            // The caller's next check finds the session lost.
+            // The session is lost. The caller detects that in its next check.
         }
-    }
-
-    private async Task<ZnodeChildren?> WaitUntilDeletedAsync(ZnodePath blocker, CancellationToken cancellationToken)
-    {
-        if (client is CoordinationClient own)
-            return await own.WaitUntilDeletedWithSiblingsAsync(blocker, cancellationToken);
-
-        await client.WaitUntilDeletedAsync(blocker, cancellationToken);
-        return null;
     }
 
     private async Task WaitForAnyAsync(CancellationToken cancellationToken)

@@ -1,0 +1,68 @@
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>Reserves the session without quorum heartbeats, and asks a quorum to confirm it on demand.</summary>
+internal sealed class SessionReservation : ISessionReservation
+{
+    private readonly SessionLoop _loop;
+    private readonly QuorumInquiry _quorum;
+    private readonly SessionHold _reserved;
+    private SessionHold? _heldSinceRefusal;
+    private bool _wasJustConfirmed;
+
+    public SessionReservation(SessionLoop loop, QuorumInquiry quorum) =>
+        (_loop, _quorum, _reserved) = (loop, quorum, new(loop, SessionDemand.Reserved));
+
+    private TimeSpan Timeout => _loop.Publisher.Session.Timeout;
+
+    public IDisposable? TryHold()
+    {
+        // Accept a confirmation up to one heartbeat old, as a holder would have. A slow quorum could never meet that limit, so a
+        // confirmation that was just requested may be as old as the response timeout.
+        TimeSpan maxAge = _wasJustConfirmed ? ClientSession.ReplyTimeoutFor(Timeout) : ClientSession.HeartbeatIntervalFor(Timeout);
+        _wasJustConfirmed = false;
+        if (!_loop.Publisher.WasConfirmedWithin(maxAge))
+            return null;
+
+        // The first check keeps an old deadline from ending a healthy session. The second covers a pause of this thread in between.
+        var hold = new SessionHold(_loop, SessionDemand.Confirmed);
+        if (_loop.Publisher.WasConfirmedWithin(maxAge))
+            return hold;
+
+        hold.Dispose();
+        return null;
+    }
+
+    public async ValueTask ConfirmAsync(CancellationToken cancellationToken = default)
+    {
+        await LeaveContext.Now();
+        QuorumAnswer answer = await _quorum.AskAsync(ClientSession.HeartbeatIntervalFor(Timeout)).WaitAsync(cancellationToken);
+        _wasJustConfirmed = answer == QuorumAnswer.Given;
+        if (answer != QuorumAnswer.Refused)
+            return;
+
+        // The caller blocks all later waiters. Hold the session, so that its deadline ends it if the server keeps rejecting the request.
+        _heldSinceRefusal ??= new(_loop, SessionDemand.Held);
+        throw new CoordinationException(
+            ErrorCode.NotReadOnly, "The server refused to confirm the session. Its disk may be full, or it may be overloaded.");
+    }
+
+    public void Dispose()
+    {
+        _heldSinceRefusal?.Dispose();
+        _reserved.Dispose();
+    }
+}
+
+/// <summary>The default reservation. It holds the session during the whole wait, so it never needs a confirmation.</summary>
+internal sealed class HoldingReservation(ICoordinationClient client) : ISessionReservation
+{
+    private readonly IDisposable _hold = client.HoldSession();
+
+    public IDisposable TryHold() => client.HoldSession();
+
+    public ValueTask ConfirmAsync(CancellationToken cancellationToken = default) => default;
+
+    public void Dispose() => _hold.Dispose();
+}
