@@ -37,7 +37,7 @@ public sealed class RestoreCrashTests
     });
 
     [Fact]
-    public void An_epoch_is_used_only_once_its_second_has_begun_so_the_next_restore_is_higher()
+    public void Epochs_do_not_run_ahead_of_the_clock_so_a_later_restore_gets_a_higher_epoch()
     {
         long now = Now + 300;
         int epoch = RestoreEpoch.Choose(0, now);

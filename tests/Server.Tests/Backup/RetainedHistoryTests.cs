@@ -12,7 +12,7 @@ public sealed class RetainedHistoryTests
     [Theory]
     [InlineData(null)]
     [InlineData("/logs")]
-    public void Every_zxid_and_time_restores_its_state_without_writing_to_the_disk(string? logDirectory)
+    public void State_at_every_zxid_and_time_is_rebuilt_without_writing_to_the_disk(string? logDirectory)
     {
         using TestHistory history = new TestHistory(logDirectory).Write(5).Snapshot().Write(5).Snapshot().Write(5);
         int operations = history.Disk.Operations;
@@ -30,7 +30,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void A_point_outside_the_history_is_refused_with_the_range()
+    public void Restore_point_outside_the_history_is_refused_with_the_available_range()
     {
         using TestHistory history = new();
         for (int i = 0; i < 5; i++)
@@ -48,7 +48,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void A_zxid_between_two_epochs_is_refused_and_a_time_between_them_is_not()
+    public void Restore_point_between_two_epochs_is_refused_as_a_zxid_but_accepted_as_a_time()
     {
         using TestHistory history = new TestHistory().Write(3).Write(3, newEpoch: true);
 
@@ -58,7 +58,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void A_fuzzy_snapshot_is_used_only_for_points_after_everything_in_it()
+    public void Fuzzy_snapshot_is_used_only_for_restore_points_after_its_last_transaction()
     {
         using TestHistory history = new TestHistory().Write(8).Snapshot().Write(2);
         history.Disk.Rename(history.SnapshotPath(8), history.SnapshotPath(5));

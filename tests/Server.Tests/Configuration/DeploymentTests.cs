@@ -104,7 +104,7 @@ public sealed class DeploymentTests : IDisposable
     [InlineData("metricsProvider.httpsPort=7443", "has no TLS")]
     [InlineData("enforce.auth.enabled=ture", "enforce.auth.enabled=ture is not allowed")]
     [InlineData("emulate353TTLNodes=true\nextendedTypesEnabled=true", "emulate353TTLNodes cannot be used")]
-    public void Setting_that_asks_for_missing_protection_or_risks_data_is_refused(string lines, string expected) =>
+    public void Setting_is_refused_if_ignoring_it_would_leave_the_server_unprotected_or_risk_data(string lines, string expected) =>
         Assert.Contains(expected, _files.Refusal($"{Single}{lines}\n"), StringComparison.Ordinal);
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class EditedFileTests : IDisposable
     [InlineData("utf-16BE", true, "\n")]
     [InlineData("utf-32", true, "\r\n")]
     [InlineData("latin1", false, " \r\n\u00a0")]
-    public void Every_file_is_read_in_any_encoding(string name, bool hasMark, string lineBreak)
+    public void Configuration_files_are_read_in_any_encoding(string name, bool hasMark, string lineBreak)
     {
         var encoding = Encoding.GetEncoding(name);
         _files.Write("data/myid", "2\n", Save);
@@ -66,7 +66,7 @@ public sealed class EditedFileTests : IDisposable
     [Theory]
     [InlineData("x # fast", "x # fast", "a comment")]
     [InlineData("caf\u00e9", "caf\u00c3\u00a9", "ISO 8859-1")]
-    public void Directory_that_Apache_has_filled_under_a_misread_name_is_used(string written, string misread, string cause)
+    public void Directory_is_used_if_Apache_misread_the_path_and_stored_data_there(string written, string misread, string cause)
     {
         _files.Write($"{misread}/version-2/snapshot.0", "");
         ServerConfiguration configuration = _files.Read($"dataDir={{home}}/{written}\n");
@@ -75,7 +75,7 @@ public sealed class EditedFileTests : IDisposable
     }
 
     [Fact]
-    public void Warning_does_not_advise_a_move_if_the_intended_directory_holds_data_too()
+    public void Warning_does_not_advise_moving_the_data_if_the_intended_directory_holds_data_too()
     {
         _files.Write("x # fast/version-2/snapshot.0", "");
         _files.Write("x/version-2/snapshot.9", "");
@@ -92,7 +92,7 @@ public sealed class EditedFileTests : IDisposable
         Assert.Contains(line.Split('=')[0], Assert.Single(_files.Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void Number_sign_is_kept_in_a_password_a_subject_and_the_middle_of_a_name()
+    public void Hash_sign_is_not_a_comment_in_a_password_a_subject_or_the_middle_of_a_name()
     {
         ServerConfiguration configuration =
             _files.Read("dataDir=/disk#1\nssl.keyStore.password=\"a #b\"\nX509AuthenticationProvider.superUser=CN=a #1\n");
@@ -114,7 +114,7 @@ public sealed class EditedFileTests : IDisposable
         Assert.Contains("ends with a backslash", _files.Refusal("dataDir=C:\\zk\\\nclientPort=2182\n"), StringComparison.Ordinal);
 
     [Fact]
-    public void Number_with_a_zeroed_digit_is_not_taken_for_UTF_16() => Assert.Equal("5\0", EditedText.Decode("5\0"u8));
+    public void File_with_a_nul_byte_in_a_number_is_not_mistaken_for_UTF16() => Assert.Equal("5\0", EditedText.Decode("5\0"u8));
 
     [Fact]
     public void Oversized_file_is_refused() =>

@@ -38,14 +38,14 @@ public sealed class ImageEnvironmentTests : IDisposable
     }
 
     [Fact]
-    public void A_secret_from_a_start_without_the_variables_is_kept()
+    public void Secret_file_from_an_earlier_start_is_still_used_with_the_image_variables()
     {
         _files.Write("data/ensemble.secret", "");
         Assert.EndsWith("ensemble.secret", Read().Options.Security.EnsembleSecretFile, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void File_wins_over_the_variables_but_can_take_its_id_from_them()
+    public void Configuration_file_overrides_the_variables_but_the_id_can_come_from_ZOO_MY_ID()
     {
         const string file = "dataDir={home}/own\ninitLimit=9\nsyncLimit=4\n" + ConfigurationFixture.Members;
         const string expected = "dataDir={home}/own|dataLogDir={home}/own|tickTime=3000|myid=3|clientPort=2181";
@@ -64,7 +64,7 @@ public sealed class ImageEnvironmentTests : IDisposable
         _files.AssertValues(_files.Read(null, "ZOO_LOG_DIR=/logs", "ZOO_PORT=tcp://10.0.0.1:2181"), "clientPortAddress=127.0.0.1");
 
     [Fact]
-    public void Every_bad_variable_is_named()
+    public void Error_names_every_invalid_variable()
     {
         string message = Assert.Throws<ServerConfigurationException>(() => Read(
             Servers, "ZOO_MY_ID=two", "ZOO_TICK_TIME=soon", "ZOO_ENABLE_AUTH=yes", "ZOO_CFG_EXTRA=ssl.keyStore.password=a canary")).Message;

@@ -37,7 +37,7 @@ public sealed class UnexpandedPathTests : IDisposable
     [InlineData("dataDir", "myid")]
     [InlineData("dataLogDir", "version-2/log.1")]
     [InlineData("dataLogDir", "coordination.lock")]
-    public void Directory_with_the_literal_name_opens_with_a_warning_if_a_server_has_used_it(string key, string file)
+    public void Directory_named_after_an_unexpanded_variable_opens_with_a_warning_if_it_has_data(string key, string file)
     {
         _files.Write($"${{DATA}}/{file}", "1");
         ServerConfiguration configuration = _files.Read($"dataDir=/d\n{key}={{home}}/${{DATA}}\n");
@@ -46,7 +46,7 @@ public sealed class UnexpandedPathTests : IDisposable
     }
 
     [Fact]
-    public void File_that_may_be_unused_causes_only_a_warning() => Assert.Contains(
+    public void Unexpanded_variable_in_a_possibly_unused_file_path_causes_only_a_warning() => Assert.Contains(
         "does not expand", Assert.Single(_files.Read("dataDir=/d\nssl.trustStore.location=$CERTS/trust.jks\n").Warnings), StringComparison.Ordinal);
 
     [Theory]

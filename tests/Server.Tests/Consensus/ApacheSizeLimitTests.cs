@@ -31,7 +31,7 @@ public sealed class ApacheSizeLimitTests
     }
 
     [Fact]
-    public void Apache_observer_limits_writes_and_a_server_outside_the_member_list_does_not()
+    public void Apache_observer_limits_the_write_size_but_an_Apache_server_outside_the_member_list_does_not()
     {
         CoreScript script = Lead(observers: 1);
         script.Comes(isOwn: true, sid: 1, accepted: 0);
@@ -45,7 +45,7 @@ public sealed class ApacheSizeLimitTests
     }
 
     [Fact]
-    public void Election_notifications_identify_members_that_never_connected_to_this_server()
+    public void Leader_learns_from_election_notifications_which_members_are_Coordination_servers()
     {
         CoreScript script = Lead();
         var vote = new ElectionNotification(PeerState.Looking, 3, default, 1, 0, ElectionNotification.CurrentVersion, "version=0");
@@ -58,7 +58,7 @@ public sealed class ApacheSizeLimitTests
     }
 
     [Fact]
-    public void Limit_that_Apache_also_reads_always_applies()
+    public void Size_limit_that_Apache_also_honors_applies_with_an_Apache_follower()
     {
         CoreScript script = Lead(limitsSize: false);
         script.Comes(isOwn: false, sid: 1, accepted: 0);

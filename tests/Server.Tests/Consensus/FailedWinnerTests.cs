@@ -15,7 +15,7 @@ public sealed class FailedWinnerTests
 
     [Theory]
     [MemberData(nameof(BlockedPorts))]
-    public void A_winner_with_a_blocked_quorum_port_follows_another_member(int voters, bool refuses)
+    public void Election_winner_with_a_blocked_quorum_port_follows_another_member(int voters, bool refuses)
     {
         FaultyWorld world = new FaultyWorld(voters, seed: voters).StartLedByFirst();
         world.BlockedPorts[voters] = refuses;
@@ -26,7 +26,7 @@ public sealed class FailedWinnerTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_winner_whose_disk_hangs_is_skipped(int seed)
+    public void Election_winner_whose_disk_hangs_is_replaced(int seed)
     {
         FaultyWorld world = new FaultyWorld(5, seed).StartLedByFirst();
         world.DiskDelays[5] = FaultyWorld.Hangs;
@@ -37,7 +37,7 @@ public sealed class FailedWinnerTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Two_failed_winners_in_a_row_are_both_skipped(int seed)
+    public void Third_candidate_leads_after_two_election_winners_fail(int seed)
     {
         FaultyWorld world = new FaultyWorld(5, seed).StartLedByFirst();
         world.BlockedPorts[5] = world.BlockedPorts[4] = false;
@@ -48,7 +48,7 @@ public sealed class FailedWinnerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_ensemble_waits_for_a_blocked_member_that_alone_has_a_committed_entry(bool refuses)
+    public void Ensemble_waits_for_an_unreachable_member_if_no_other_has_a_committed_entry(bool refuses)
     {
         FaultyWorld world = new FaultyWorld(3).StartLedByFirst();
         world.World.Crash(world[3]);
@@ -87,7 +87,7 @@ public sealed class FailedWinnerTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Members_that_reach_only_the_hub_join_it_at_their_start(int seed)
+    public void Starting_members_follow_the_only_member_that_they_can_reach(int seed)
     {
         FaultyWorld world = new(5, seed);
         world.KeepOnlyLinksOf(1);
@@ -101,7 +101,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void A_hub_that_lacks_a_committed_entry_does_not_lead()
+    public void Only_fully_connected_member_does_not_lead_if_it_lacks_a_committed_entry()
     {
         FaultyWorld world = new FaultyWorld(5).StartLedByFirst();
         world.World.Crash(world[2]);
@@ -129,7 +129,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void Withdrawn_member_becomes_a_candidate_again_even_on_a_vote_that_it_rejects()
+    public void Withdrawn_candidate_runs_again_after_any_vote_even_one_that_it_rejects()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
         script.Core.Votes.Shun(new(Leader: 1, Zxid: default, PeerEpoch: 0, Round: 0));
@@ -154,7 +154,7 @@ public sealed class FailedWinnerTests
 
     /// <summary>At a first start, server 2 wins with the vote of server 1 just before both hear of server 3.</summary>
     [Fact]
-    public void A_winner_steps_down_at_once_when_its_voters_choose_a_better_candidate_in_the_same_round()
+    public void Election_winner_steps_down_when_its_voters_choose_a_better_candidate_in_the_same_round()
     {
         CoreScript script = new(sid: 2, voters: 3);
         script.Vote(from: 1, leader: 2);
@@ -166,7 +166,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void A_member_that_cannot_follow_backs_off_and_warns()
+    public void Member_that_repeatedly_fails_to_follow_its_leader_backs_off_and_warns()
     {
         FaultyWorld world = new FaultyWorld(3).StartLedByFirst();
         world.World.Crash(world[3]);

@@ -216,7 +216,7 @@ public sealed class FollowerScriptTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Unlogged_reconfiguration_is_forgotten_when_the_leaders_history_skips_it(bool isInHistory, bool bySnapshot)
+    public void Follower_discards_an_unlogged_reconfiguration_that_the_leaders_history_lacks(bool isInHistory, bool bySnapshot)
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 5)] = Voters(3);
@@ -237,7 +237,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Unlogged_reconfiguration_is_forgotten_after_a_later_snapshot_that_lacks_it(bool isKnown)
+    public void Follower_discards_an_unlogged_reconfiguration_that_a_later_snapshot_lacks(bool isKnown)
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
@@ -350,7 +350,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Server_reports_its_log_again_after_a_failed_truncation_once_it_has_started_its_own_epoch()
+    public void Server_stops_requesting_a_snapshot_for_a_failed_truncation_after_it_starts_its_own_epoch()
     {
         (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
         link.Hears("LeaderInfo 0x200000000 00010000");

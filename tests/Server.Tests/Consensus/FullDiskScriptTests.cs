@@ -17,7 +17,7 @@ public sealed class FullDiskScriptTests
     [Theory]
     [InlineData("00010001", true)]
     [InlineData("00010000", false)]
-    public void Follower_reports_a_full_disk_before_its_promise_and_only_to_a_Coordination_leader(string version, bool isTold)
+    public void Follower_reports_a_full_disk_before_ACKEPOCH_and_only_to_a_Coordination_leader(string version, bool isTold)
     {
         var script = new CoreScript(sid: 1);
         script.Turn(static core => core.SetDiskFull(true));
@@ -64,7 +64,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void New_leader_defers_a_follower_with_a_full_disk_until_the_others_establish_it()
+    public void New_leader_does_not_synchronize_a_follower_with_a_full_disk_if_the_others_form_a_quorum()
     {
         var script = new CoreScript(sid: 5, voters: 5, last: Zxid.Create(1, 1), accepted: 1, current: 1);
         for (long sid = 1; sid < 5; sid++)
@@ -99,7 +99,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Leader_writes_into_a_disk_reserve_for_limited_bytes_and_time_while_a_healthy_follower_is_down()
+    public void Leader_uses_a_followers_disk_reserve_only_briefly_while_a_healthy_follower_is_down()
     {
         (CoreScript script, ScriptLink[] links) = Leads(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.Turn(core => core.Lost(links[1].Link));
@@ -128,7 +128,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Reserve_allowance_is_renewed_by_free_space_but_not_by_a_reconnect()
+    public void Disk_reserve_allowance_is_reset_by_freeing_space_but_not_by_a_reconnect()
     {
         (CoreScript script, ScriptLink[] links) = Leads(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.Turn(core => core.Lost(links[1].Link));

@@ -63,7 +63,7 @@ public sealed class HandOverScriptTests
     }
 
     [Fact]
-    public void Successor_that_was_slow_to_acknowledge_the_probe_gets_as_long_for_the_remaining_entries()
+    public void Transfer_waits_as_long_for_the_remaining_entries_as_the_successor_took_for_the_probe()
     {
         (CoreScript script, ScriptLink[] followers) = Leads();
         script.Turn(static core => core.HandOverTo(1));

@@ -11,7 +11,7 @@ public sealed class HeartbeatTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_vanished_leader_is_replaced_within_two_seconds(int seed)
+    public void Silent_leader_is_replaced_within_two_seconds(int seed)
     {
         FaultyWorld world = new FaultyWorld(3, seed).StartLedByFirst();
         world.Vanish(1);
@@ -24,7 +24,7 @@ public sealed class HeartbeatTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_winner_that_vanishes_before_it_is_established_is_replaced(int seed)
+    public void Election_winner_that_goes_silent_before_it_is_established_is_replaced(int seed)
     {
         FaultyWorld world = new FaultyWorld(5, seed).StartLedByFirst();
         world.World.Crash(world[1]);
@@ -34,7 +34,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Follower_applies_the_heartbeat_timeout_to_a_winner_first_heard_after_the_election()
+    public void Follower_applies_the_heartbeat_timeout_of_a_leader_that_announces_it_after_the_election()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
         script.Vote(from: 1, leader: 3);
@@ -144,7 +144,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Arriving_bytes_keep_the_leader_alive_until_they_stop()
+    public void Follower_keeps_its_leader_only_while_bytes_keep_arriving()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
         script.Vote(from: 1, leader: 3);
@@ -171,7 +171,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Arriving_bytes_keep_a_follower_alive_but_confirm_no_sync_and_commit_nothing()
+    public void Partial_packet_keeps_a_follower_connected_but_confirms_no_sync_and_commits_nothing()
     {
         CoreScript script = new(sid: 2, options: FaultyWorld.Defaults);
         script.Vote(from: 1, leader: 2);

@@ -29,7 +29,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Entries_are_delivered_once_in_order_when_they_are_committed_and_on_this_disk()
+    public void Entries_are_delivered_once_and_in_order_when_committed_and_locally_durable()
     {
         var history = new History(Z(1, 0), 1000);
         for (uint i = 1; i <= 3; i++)
@@ -78,7 +78,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void The_floor_of_a_zxid_is_the_last_entry_at_or_before_it()
+    public void Floor_returns_the_last_entry_at_or_before_a_zxid()
     {
         var history = new History(Z(1, 4), 1000);
         history.Append(Z(1, 5), Bytes(40));
@@ -92,7 +92,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Truncation_rewinds_the_history_and_empties_it_if_the_target_precedes_memory()
+    public void Truncation_rewinds_the_history_and_empties_it_if_the_target_is_no_longer_in_memory()
     {
         var history = new History(Z(1, 0), 1000);
         for (uint i = 1; i <= 5; i++)

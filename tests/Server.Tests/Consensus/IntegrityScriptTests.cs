@@ -27,7 +27,7 @@ public sealed class IntegrityScriptTests
 
     [Theory]
     [MemberData(nameof(Views))]
-    public void Only_a_tree_that_must_have_the_identity_and_lacks_it_is_foreign(string? text, bool isForeign)
+    public void Tree_is_foreign_only_if_it_should_contain_the_ensemble_identity_and_does_not(string? text, bool isForeign)
     {
         IdentityView own = new(IsKnown: true, Ours, Z(2, 1), Z(2, 500), IsCommitted: true);
         Assert.Equal((isForeign, isForeign), (own.Contradicts(IdentityView.Parse(text)), IdentityView.Parse(text).Contradicts(own)));
@@ -48,7 +48,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(9, true)]
     [InlineData(1, false)]
-    public void A_leader_steps_down_for_a_higher_promise_but_not_for_a_later_history(int currentEpoch, bool leadsOn)
+    public void Leader_steps_down_for_a_higher_accepted_epoch_but_not_for_a_later_history(int currentEpoch, bool leadsOn)
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2);
         script.Turn(core => core.Lost(links[1].Link));
@@ -74,7 +74,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(1000, false)]
     [InlineData(2000, true)]
-    public void Member_refuses_a_leader_with_a_different_epoch_of_the_same_number(long time, bool staysOut)
+    public void Member_refuses_a_leader_whose_history_reuses_an_epoch_number(long time, bool staysOut)
     {
         CoreScript script = Member(Z(2, 5), Z(2, 5));
         script.Core.Guard.Delivered(Z(1, 100), Z(2, 1), time: 1000);
@@ -144,7 +144,7 @@ public sealed class IntegrityScriptTests
     [InlineData(8, 7, 7, 1)]
     [InlineData(7, 7, 8, 3)]
     [InlineData(6, 7, 8, 0)]
-    public void Only_a_member_that_differs_from_a_quorum_resynchronizes(int first, int second, int leader, long diverged)
+    public void Member_resynchronizes_only_if_its_digest_differs_from_that_of_a_quorum(int first, int second, int leader, long diverged)
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2, (ulong)leader);
         links[0].Hears($"{IntegrityPackets.Digest} 0x0 {first:X16}");
@@ -157,7 +157,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void A_copy_of_the_leaders_tree_does_not_outvote_another_tree()
+    public void Digest_of_a_tree_copied_from_the_leader_does_not_count_against_another_follower()
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2, digest: 7);
         links[0].Hears($"{IntegrityPackets.Digest} 0x0 {8:X16}");
@@ -218,7 +218,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Foreign_leader_keeps_a_member_out_without_being_recorded_as_a_refused_leader(bool inElection)
+    public void Member_does_not_join_a_foreign_leader_and_does_not_record_it_as_refused(bool inElection)
     {
         CoreScript script = Member(Z(1, 500), Z(1, 500));
         IdentityView foreign = new(true, Theirs, Z(1, 1), Z(2, 7), IsCommitted: true);
@@ -231,7 +231,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void The_refusal_of_a_deposed_leader_ends_when_the_member_accepts_a_later_one()
+    public void Member_clears_its_refusal_of_a_former_leader_when_it_accepts_a_later_one()
     {
         CoreScript script = Member(Z(2, 5), Z(2, 5));
         Describe(Follow(script), new LeaderHistory(1, Z(1, 100), default, EpochGaps.None));

@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Consensus;
 public sealed class JointMatchIndexTests
 {
     [Fact]
-    public void Servers_without_progress_take_no_memory()
+    public void Match_index_allocates_nothing_for_servers_without_progress()
     {
         var marks = new JointMatchIndex(new Membership(new SmallWorld(3, 0).Configuration));
         marks.Set(1, 7);

@@ -95,7 +95,7 @@ public sealed class LeaderRelayTests
 
     /// <summary>One of the held requests may create that session, and an early revalidation would report it as missing.</summary>
     [Fact]
-    public void Revalidation_does_not_overtake_held_requests_of_an_Apache_follower()
+    public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
         script.Turn(core => core.ConfirmSync(followers[0].Link));
@@ -119,7 +119,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Link_is_closed_when_requests_held_for_a_sync_exceed_the_byte_limit()
+    public void Link_is_closed_when_requests_queued_behind_a_sync_exceed_the_byte_limit()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false, options: static options => options with { MaxHeldBytes = 160 });
         script.Turn(core => core.ConfirmSync(followers[0].Link));

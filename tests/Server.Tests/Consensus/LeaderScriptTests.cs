@@ -190,7 +190,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Apache_follower_with_a_stale_tail_gets_a_snapshot_after_an_empty_entry_is_committed()
+    public void Apache_follower_with_a_stale_tail_gets_a_snapshot_after_a_no_op_entry_is_committed()
     {
         var script = new CoreScript(sid: 3, voters: 3, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 3, Z(3, 40), epoch: 4);
@@ -213,7 +213,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Apache_follower_with_a_stale_tail_gets_a_snapshot_and_an_empty_entry_from_an_unestablished_leader()
+    public void Unestablished_leader_sends_a_snapshot_and_a_no_op_entry_to_an_Apache_follower_with_a_stale_tail()
     {
         var script = new CoreScript(sid: 2, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 2, Z(3, 40), epoch: 4);
@@ -279,7 +279,7 @@ public sealed class LeaderScriptTests
 
     /// <summary>All followers start serving at the same moment, including one that has hung since its synchronization.</summary>
     [Fact]
-    public void Leader_that_commits_its_own_removal_transfers_to_the_most_recently_heard_follower()
+    public void Removed_leader_transfers_leadership_to_the_most_recently_active_follower()
     {
         QuorumConfiguration without = new SmallWorld(voters: 4).Configuration.WithVersion(Z(1, 1).Value);
         var script = new CoreScript(sid: 5, voters: 5, last: Z(1, 1), accepted: 1, current: 1, proposed: without);

@@ -97,7 +97,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Early_observer_waits_until_the_follower_serves()
+    public void Observer_that_connects_early_waits_until_its_master_serves()
     {
         CoreScript script = Looking();
         ScriptLink leader = script.Reaches();
@@ -221,7 +221,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observer_master_waits_for_an_observer_that_is_ahead_and_truncates_one_that_diverged()
+    public void Observer_master_waits_for_an_observer_that_is_ahead_and_truncates_a_diverged_observer()
     {
         (CoreScript script, ScriptLink leader) = Following(Z(1, 3));
         Commit(leader, Z(2, 1));
@@ -240,7 +240,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observer_master_rejects_excess_observers_voters_and_higher_epochs()
+    public void Observer_master_rejects_voters_higher_epochs_and_observers_over_the_limit()
     {
         (CoreScript script, _) = Following(options: static options => options with { MaxObservers = 2 });
         ScriptLink first = Served(script, sid: 3);

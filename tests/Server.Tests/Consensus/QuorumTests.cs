@@ -121,7 +121,7 @@ public sealed class QuorumTests
     [InlineData(0, 2)]
     [InlineData(2, 3)]
     [InlineData(3, 4)]
-    public void Weighted_observer_raises_the_votes_that_its_group_needs(int weight, int needed)
+    public void Observer_with_a_weight_increases_the_votes_that_its_group_needs(int weight, int needed)
     {
         Quorum quorum = Quorum.Of(QuorumConfiguration.Parse(
             $"server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2:observer\ngroup.1=1:2:3:4\nweight.4={weight}"));

@@ -44,7 +44,7 @@ public sealed class ReplicationLagTests
     }
 
     [Fact]
-    public void Uncommitted_proposals_are_not_lag()
+    public void Uncommitted_proposals_do_not_count_as_follower_lag()
     {
         (CoreScript leader, ScriptLink first, ScriptLink second) = Leader();
         while (first.Link.Output.Length < Lag * 5 / 4)
@@ -67,7 +67,7 @@ public sealed class ReplicationLagTests
     }
 
     [Fact]
-    public void Follower_pauses_only_for_committed_entries_that_its_disk_lacks()
+    public void Follower_stops_reading_only_when_committed_entries_wait_for_its_disk()
     {
         (CoreScript follower, ScriptLink leader) = Follower();
         leader.Hears("Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
@@ -84,7 +84,7 @@ public sealed class ReplicationLagTests
     }
 
     [Fact]
-    public void Follower_asks_for_a_snapshot_when_the_missed_transactions_do_not_fit()
+    public void Follower_requests_a_snapshot_when_the_missed_transactions_exceed_its_memory_limit()
     {
         (CoreScript follower, ScriptLink leader) = Follower();
         leader.Hears("Diff 0x0");

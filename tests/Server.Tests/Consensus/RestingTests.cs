@@ -24,7 +24,7 @@ public sealed class RestingTests
     }
 
     [Fact]
-    public void Suspended_member_tells_a_looking_voter_the_leader_and_votes_only_if_it_keeps_looking()
+    public void Suspended_member_reports_the_leader_to_a_looking_voter_and_votes_only_if_that_voter_persists()
     {
         Looks(3, round: 2);
         Looks(3, round: 2);

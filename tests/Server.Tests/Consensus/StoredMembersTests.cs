@@ -13,7 +13,7 @@ public sealed class StoredMembersTests
     private static readonly int[] Sizes = [1, 3, 5, 7];
 
     [Fact]
-    public void Empty_members_found_an_ensemble_only_when_all_of_them_run()
+    public void Empty_members_form_an_ensemble_only_when_all_of_them_are_running()
     {
         SmallWorld world = NewWorld();
         Start(world[1], listed: 3);
@@ -44,7 +44,7 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
-    public void Empty_members_ignore_each_other_while_their_lists_differ()
+    public void Empty_members_ignore_each_other_while_their_member_lists_differ()
     {
         SmallWorld world = NewWorld();
         Start(world[1], listed: 5);
@@ -56,7 +56,7 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
-    public void A_new_server_adopts_the_list_of_a_restored_ensemble()
+    public void New_server_adopts_the_member_list_of_a_restored_ensemble()
     {
         const int Restored = 60_000_000;
         SmallWorld world = NewWorld();
@@ -68,7 +68,7 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
-    public void No_sequence_of_lists_crashes_and_partitions_forks_the_history()
+    public void History_never_forks_under_random_member_lists_crashes_and_partitions()
     {
         for (int seed = 0; seed < 12; seed++)
         {

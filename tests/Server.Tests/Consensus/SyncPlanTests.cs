@@ -55,7 +55,7 @@ public sealed class SyncPlanTests
     [InlineData("2.3", false, "Diff 2.3")]
     [InlineData("1.2", false, "Snapshot")] // older than the log files
     [InlineData("1.1", true, "Snapshot")]
-    public void Sync_plan_is_chosen_from_the_log_files_if_memory_does_not_reach_back(string learner, bool isOwn, string expected) =>
+    public void Sync_plan_is_chosen_from_the_log_files_if_the_history_in_memory_is_too_short(string learner, bool isOwn, string expected) =>
         Assert.Equal(expected, Plan(learner, isOwn, asked: true));
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void F_1_1_a_follower_tells_the_prospective_leader_its_last_promise()
+    public void F_1_1_follower_sends_its_accepted_epoch_to_the_prospective_leader()
     {
         (_, ScriptLink link) = Follower(Z(3, 1), accepted: 6, current: 3);
         Assert.StartsWith($"FollowerInfo {Z(6, 0)} ", Assert.Single(link.Says()), StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_1_2_leader_offers_its_history_only_after_promises_from_a_quorum_that_is_not_ahead()
+    public void L_1_2_leader_sends_its_history_only_after_ACKEPOCH_from_a_quorum_that_is_not_ahead()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
         ScriptLink[] links = [leader.Comes(isOwn: true, 1, accepted: 3), leader.Comes(isOwn: true, 2, accepted: 3), leader.Comes(isOwn: true, 3, accepted: 3)];
@@ -68,7 +68,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_2_1_leader_offers_its_history_to_followers_that_promised()
+    public void L_2_1_leader_sends_its_history_to_followers_that_accepted_the_epoch()
     {
         CoreScript leader = Leader(voters: 3, Z(3, 1), epoch: 3);
         ScriptLink link = leader.Comes(isOwn: true, 1, accepted: 3);

@@ -49,7 +49,7 @@ public sealed class ActivityLogTests : IDisposable
     }
 
     [Fact]
-    public void A_filter_that_would_discard_audit_entries_is_reported()
+    public void Log_filter_that_would_discard_audit_entries_is_reported()
     {
         using var log = new FakeLoggerProvider();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(log).SetMinimumLevel(LogLevel.Warning));
@@ -58,7 +58,7 @@ public sealed class ActivityLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_of_many_ended_sessions_has_one_line_with_its_reason()
+    public async Task Every_ended_session_is_logged_once_with_its_reason()
     {
         List<string> expected = [];
         CoordinationServerOptions options = TestServer.Options(_directory.Path);

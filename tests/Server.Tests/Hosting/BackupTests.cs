@@ -27,7 +27,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_has_every_acknowledged_write_and_starts_another_server()
+    public async Task Snapshot_contains_every_acknowledged_write_and_another_server_can_start_from_it()
     {
         await using TestServer server = await StartAsync();
         Zxid created = await CreateAsync(server, "/kept");
@@ -66,7 +66,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task No_session_opens_until_the_longest_timeout_has_passed_even_after_a_restart()
+    public async Task After_a_restore_no_session_opens_until_the_longest_timeout_has_passed_even_across_a_restart()
     {
         await using TestServer server = await StartAsync();
         await server.Host.RestoreAsync((await server.Host.SnapshotAsync()).File);
@@ -83,7 +83,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Client_cannot_resume_the_placeholder_session_of_the_restore_hold()
+    public async Task Client_cannot_resume_the_placeholder_session_that_blocks_new_sessions_after_a_restore()
     {
         await using TestServer server = await StartAsync();
         await server.Host.RestoreAsync((await server.Host.SnapshotAsync()).File);
@@ -92,7 +92,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task The_hold_covers_a_session_of_the_backup_with_a_longer_timeout_than_this_server_allows()
+    public async Task Wait_after_a_restore_covers_a_backed_up_session_timeout_above_this_servers_maximum()
     {
         await using TestServer source = await StartAsync(_other);
         using RawClient holder = await source.ConnectAsync(60_000);
@@ -159,7 +159,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_of_a_tree_that_uses_its_reserve_is_restored()
+    public async Task Snapshot_of_a_tree_that_uses_the_memory_reserve_is_restored()
     {
         await using TestServer server = await StartAsync(configure: static options => options.MemoryLimit = 1 << 20);
         using RawClient client = await server.ConnectAsync();
@@ -172,7 +172,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_full_disk_fails_both_commands_and_the_server_continues_with_its_data()
+    public async Task Full_disk_fails_snapshot_and_restore_and_the_server_keeps_its_data()
     {
         LinuxOnly.Require();
         FailingDisk disk = new();
@@ -195,7 +195,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Writes_in_flight_do_not_reach_the_restored_tree()
+    public async Task Writes_in_flight_are_not_applied_to_the_restored_tree()
     {
         await using TestServer server = await StartAsync();
         (_, byte[] file) = await server.Host.SnapshotAsync();
@@ -228,7 +228,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task The_directory_of_a_former_member_opens_as_a_member_in_the_new_epoch()
+    public async Task Restored_directory_of_a_former_member_opens_as_a_member_in_the_new_epoch()
     {
         Zxid restored;
         await using (TestServer server = await StartAsync())

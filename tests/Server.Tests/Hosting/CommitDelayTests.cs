@@ -31,7 +31,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public void Other_writes_never_wait()
+    public void Writes_that_join_no_lock_queue_are_never_delayed()
     {
         Assert.Equal([1], Write(entries: 1));
         Assert.Equal([2, 3], Write(entries: 2, joinsQueue: true));
@@ -39,7 +39,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public void Stop_ends_the_delay()
+    public void Stopping_the_server_flushes_a_delayed_create()
     {
         Write(entries: 1, joinsQueue: true);
 
@@ -72,7 +72,7 @@ public sealed class CommitDelayTests
     [InlineData("/busy/holder", "/busy/item", CreateMode.Persistent, 0, false)]
     [InlineData("/busy/holder", "/free/next", CreateMode.Ephemeral, 0, false)]
     [InlineData("/free/holder", "/free/again", CreateMode.Ephemeral, 0, false)]
-    public void Only_a_create_after_other_waiters_joins_a_queue(string deleted, string created, CreateMode mode, long later, bool joins)
+    public void Create_counts_as_joining_a_lock_queue_only_if_other_waiters_exist(string deleted, string created, CreateMode mode, long later, bool joins)
     {
         ReplicaDriver driver = new();
         TestClient client = driver.Connect();
@@ -114,7 +114,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Running_server_commits_the_create_with_the_next_write()
+    public async Task Running_server_commits_a_delayed_create_with_the_next_write()
     {
         using TempDirectory directory = new();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());

@@ -98,7 +98,7 @@ public sealed class DiskFullTests : IDisposable
     }
 
     [Fact]
-    public async Task Last_quarter_of_the_reserve_is_kept_for_existing_sessions()
+    public async Task Last_quarter_of_the_disk_reserve_is_kept_for_existing_sessions()
     {
         FailingDisk disk = new() { Room = Scarce };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);

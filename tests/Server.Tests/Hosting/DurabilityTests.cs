@@ -100,7 +100,7 @@ public sealed class DurabilityTests : IDisposable
     }
 
     [Fact]
-    public async Task Two_servers_never_share_a_directory()
+    public async Task Second_server_cannot_open_a_directory_that_is_in_use()
     {
         await using TestServer first = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         DataDirectoryLockedException refusal = await Assert.ThrowsAsync<DataDirectoryLockedException>(

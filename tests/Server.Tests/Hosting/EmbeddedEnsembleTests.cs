@@ -158,7 +158,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task All_members_can_be_killed_and_restarted_over_the_data_of_an_earlier_ensemble()
+    public async Task Ensemble_opens_the_data_of_an_earlier_one_and_survives_killing_and_restarting_all_members()
     {
         using TempDirectory directory = new("ensemble-");
         EmbeddedEnsembleOptions options = new() { DataDirectory = directory.Path };

@@ -36,7 +36,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task A_transaction_can_lose_its_reply()
+    public async Task Multi_can_lose_its_reply()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -147,7 +147,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task A_link_to_an_ensemble_cuts_a_client_off_from_all_members()
+    public async Task Cutting_an_ensemble_link_disconnects_the_client_from_all_members()
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { TimeProvider = new FakeTimeProvider() }, Stop);

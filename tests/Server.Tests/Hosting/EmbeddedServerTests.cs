@@ -137,7 +137,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task Adding_servers_twice_starts_each_once()
+    public async Task Registering_a_server_twice_starts_it_once()
     {
         using TempDirectory directory = new();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -186,7 +186,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task A_directory_in_use_is_an_IOException_that_names_it()
+    public async Task Directory_in_use_causes_an_IOException_that_names_it()
     {
         using TempDirectory directory = new();
         await using EmbeddedServer first = await EmbeddedServer.StartAsync(

@@ -115,7 +115,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData("server.2=[::]:2888:3888", true, true)]
     [InlineData("server.2=0.0.0.0:2888:3888", false, false)]
     [InlineData("server.2=b:2888:3888", true, false)]
-    public void Own_wildcard_address_causes_a_warning_if_reconfiguration_is_enabled(string own, bool reconfigures, bool isNamed)
+    public void Wildcard_in_the_servers_own_line_causes_a_warning_if_reconfiguration_is_enabled(string own, bool reconfigures, bool isNamed)
     {
         ServerConfiguration read = Read($"{Limits}reconfigEnabled={reconfigures}\nserver.1=a:2888:3888\n{own}\nserver.3=c:2888:3888\n");
         Assert.Equal(isNamed, read.Warnings.Any(static warning => warning.Contains("quorumListenOnAllIPs=true", StringComparison.Ordinal)));
@@ -172,7 +172,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
         Assert.Contains(expected, Assert.Single(Read(Limits + lines).Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void Own_client_host_need_not_resolve_yet()
+    public void Members_client_host_name_need_not_resolve_at_startup()
     {
         CoordinationServerOptions options = Read(Limits + "server.1=a:1:2\nserver.2=b:1:2;no..such.host:2777\nserver.3=c:1:2\n").Options;
         Assert.Equal((2777, "no..such.host"), (options.Port, options.ListenHost));

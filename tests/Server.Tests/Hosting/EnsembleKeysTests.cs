@@ -34,7 +34,7 @@ public sealed class EnsembleKeysTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Key_is_applied_warned_about_or_refused(string verdict, string line)
+    public void Ensemble_key_is_applied_ignored_with_a_warning_or_refused(string verdict, string line)
     {
         string key = line.Split('=')[0];
         if (verdict == nameof(Refused))

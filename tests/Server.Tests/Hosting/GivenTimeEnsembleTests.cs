@@ -81,7 +81,7 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
     [Theory]
     [InlineData(EmbeddedMemberState.Leading)]
     [InlineData(EmbeddedMemberState.Following)]
-    public async Task Advancing_past_a_session_timeout_expires_that_session_and_keeps_the_leader(EmbeddedMemberState role)
+    public async Task Advancing_the_clock_past_a_session_timeout_expires_that_session_and_keeps_the_leader(EmbeddedMemberState role)
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new() { MaxSessionTimeout = TimeSpan.FromDays(1) });
         int epoch = ensemble.Leader!.Epoch;
@@ -117,7 +117,7 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
     }
 
     [Fact]
-    public async Task Advancing_right_after_a_resume_keeps_the_leader()
+    public async Task Advancing_the_clock_right_after_a_member_resumes_keeps_the_leader()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new() { SyncLimit = 10 });
         (EmbeddedMember leader, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);

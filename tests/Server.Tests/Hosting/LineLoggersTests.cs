@@ -84,7 +84,7 @@ public sealed class LineLoggersTests
     }
 
     [Fact]
-    public async Task Audit_entries_outlast_a_blocked_output_and_a_loss_is_reported()
+    public async Task Audit_entries_are_buffered_while_the_output_is_blocked_and_dropped_ones_are_reported()
     {
         const int Small = 20_000;
         const int Large = 40;

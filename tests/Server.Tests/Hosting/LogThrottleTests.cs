@@ -34,7 +34,7 @@ public sealed class LogThrottleTests
     }
 
     [Fact]
-    public void Each_kind_has_its_own_count_and_limit()
+    public void Each_kind_of_message_has_its_own_count_and_limit()
     {
         Assert.True(_throttle.MaySay("silent"));
         Assert.True(_throttle.MaySay("expired", perInterval: 2));

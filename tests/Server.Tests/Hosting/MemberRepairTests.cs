@@ -39,7 +39,7 @@ public sealed class MemberRepairTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_log_that_ends_before_the_commit_record_is_damage_unless_fsync_is_off(bool forceSync)
+    public void Log_that_ends_before_the_recorded_commit_counts_as_damaged_unless_fsync_is_off(bool forceSync)
     {
         SimulatedDisk disk = Healthy();
         disk.Delete(Log);
@@ -62,7 +62,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void A_power_loss_during_the_repair_leaves_either_no_vote_or_the_leaders_data_and_never_loses_the_old_files()
+    public void Power_loss_during_a_repair_keeps_the_old_files_and_leaves_no_vote_or_the_leaders_data()
     {
         byte[] damaged = Damaged().Get(Log);
         bool isDone = false;
@@ -92,7 +92,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void An_operator_can_accept_the_loss_once()
+    public void Operators_permission_to_accept_data_loss_applies_only_once()
     {
         SimulatedDisk disk = Damaged();
         byte[] damaged = disk.Get(Log);

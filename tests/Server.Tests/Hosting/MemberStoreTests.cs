@@ -28,7 +28,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void Untrusted_member_has_no_snapshot_across_restarts_until_it_installs_the_leaders()
+    public void Untrusted_member_writes_no_snapshot_across_restarts_until_it_installs_one_from_the_leader()
     {
         SimulatedDisk disk = new();
         StorageOptions options = Options with { TrustsEmpty = false };

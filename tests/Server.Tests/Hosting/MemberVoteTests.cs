@@ -23,7 +23,7 @@ public sealed class MemberVoteTests
         new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
 
     [Fact]
-    public void A_rejected_history_gets_no_vote_wherever_the_power_fails()
+    public void Member_with_a_rejected_history_has_no_vote_after_a_power_loss_at_any_point()
     {
         bool isDone = false;
         for (int step = 1; !isDone; step++)
@@ -45,7 +45,7 @@ public sealed class MemberVoteTests
 
     /// <summary>Release 0.1.1 does not record a refusal, so only the gaps keep such a history from being mixed with another.</summary>
     [Fact]
-    public void Without_a_recorded_refusal_the_history_keeps_its_vote_and_still_shows_a_fork()
+    public void History_without_a_recorded_refusal_keeps_its_vote_and_forks_are_still_detected()
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         disk.Put(Permission, []);
@@ -56,7 +56,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Undoing_a_rejection_restores_the_whole_record()
+    public void Undoing_the_rejection_of_a_history_restores_the_whole_commit_record()
     {
         SimulatedDisk disk = Member(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut);
         disk.Put(Permission, []);
@@ -74,7 +74,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Rejected_record_is_replaced_together_with_its_history_wherever_the_power_fails()
+    public void Commit_record_of_a_rejected_history_is_replaced_atomically_with_the_history()
     {
         bool isDone = false;
         for (int step = 1; !isDone; step++)
@@ -101,7 +101,7 @@ public sealed class MemberVoteTests
 
     /// <summary>Step 4 of "Keep one member's history" in docs/repair.md.</summary>
     [Fact]
-    public void A_rejected_history_is_kept_after_all_if_the_operator_deletes_the_record()
+    public void Rejected_history_is_trusted_again_if_the_operator_deletes_the_commit_record()
     {
         SimulatedDisk disk = Member(HistoryTraits.RefusedLeader);
         disk.Put(Permission, []);
@@ -114,7 +114,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void A_damaged_member_that_was_kept_out_for_foreign_data_salvages_its_history()
+    public void Damaged_member_that_was_excluded_for_foreign_data_can_salvage_its_history()
     {
         SimulatedDisk disk = Member(HistoryTraits.KeptOut);
         new ResyncFile(disk, Options).Write("damaged");
@@ -127,7 +127,7 @@ public sealed class MemberVoteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Tree_that_contradicts_a_previously_matched_digest_votes_only_if_the_loss_is_accepted(bool hadMatched)
+    public void Member_whose_tree_contradicts_a_verified_digest_votes_only_if_the_loss_is_accepted(bool hadMatched)
     {
         SimulatedDisk disk = Member(HistoryTraits.None, hasWrongDigest: true, hadMatched ? Last : Zxid.Zero);
         Assert.Equal(!hadMatched, Start(disk).IsTrusted);
@@ -145,7 +145,7 @@ public sealed class MemberVoteTests
     [InlineData(0u, true)]
     [InlineData(10u, true)]
     [InlineData(11u, false)]
-    public void Logged_digest_that_the_running_tree_never_matched_does_not_cost_the_vote(uint matched, bool votes)
+    public void Member_keeps_its_vote_if_a_wrong_digest_in_the_log_was_never_verified(uint matched, bool votes)
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         using (var store = MemberStore.Open(disk, Options))

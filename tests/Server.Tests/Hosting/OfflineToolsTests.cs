@@ -34,7 +34,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_reports_a_changed_end_marker_as_damage_that_a_start_repairs()
+    public async Task Verify_reports_a_changed_end_marker_as_damage_that_startup_repairs()
     {
         Result result = await RunAsync("plain", "verify", static log =>
         {

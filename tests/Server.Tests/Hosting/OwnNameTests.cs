@@ -79,7 +79,7 @@ public sealed class OwnNameTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_start_waits_for_a_client_address_that_is_a_name_until_it_resolves_or_is_canceled(bool resolves)
+    public async Task Start_waits_until_the_client_host_name_resolves_or_the_start_is_canceled(bool resolves)
     {
         using CancellationTokenSource cancel = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<ServerHost> start = StartAsync(2, $";localhost:{_ports[4].Port}", cancel.Token);

@@ -54,7 +54,7 @@ public sealed class PauseGraceTests
     }
 
     [Fact]
-    public void Server_that_is_always_late_still_ticks()
+    public void Server_whose_ticks_are_always_late_still_runs_them()
     {
         long now = 1_000;
         int ticks = 0;

@@ -23,7 +23,7 @@ public sealed class RenamedSnapshotTests : IDisposable
     [InlineData("", true)]
     [InlineData("/c", true)]
     [InlineData("/b", false)]
-    public async Task Older_snapshot_under_a_newer_name_is_refused_if_it_lacks_a_logged_znode(string deleted, bool isRefused)
+    public async Task Snapshot_renamed_to_a_later_zxid_is_refused_if_it_lacks_a_logged_znode(string deleted, bool isRefused)
     {
         long named = await WriteAsync(deleted);
         Rename(named);
@@ -54,7 +54,7 @@ public sealed class RenamedSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Newer_snapshot_under_an_older_name_is_refused_if_the_log_does_not_reach_it(bool hasLog)
+    public async Task Snapshot_renamed_to_an_earlier_zxid_is_refused_if_the_log_does_not_reach_it(bool hasLog)
     {
         long last = await WriteAsync("");
         string versions = _directory.Combine("version-2");

@@ -22,7 +22,7 @@ public sealed class ReplicaLoopTests
     }
 
     [Fact]
-    public async Task Connection_accepted_in_the_iteration_of_a_failure_is_closed()
+    public async Task Connection_accepted_in_the_iteration_in_which_the_replica_fails_is_closed()
     {
         using LoopDriver server = new();
         ScriptedConnection late = server.Dial();

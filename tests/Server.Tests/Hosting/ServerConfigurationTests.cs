@@ -212,18 +212,18 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("flushDelay=20", "'flushDelay' has no effect: an fsync is never delayed to fill a batch")]
     [InlineData("snapshot.compression.method=gz", "'snapshot.compression.method' has no effect: snapshots are always written uncompressed")]
     [InlineData("zookeeper.nio.numWorkerThreads=8", "'zookeeper.nio.numWorkerThreads' has no effect: this server has no such thread pools")]
-    public void Key_without_effect_causes_a_warning_that_states_the_actual_behavior(string line, string expected) =>
+    public void Ignored_key_causes_a_warning_that_states_the_actual_behavior(string line, string expected) =>
         Assert.Contains(expected, Assert.Single(Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("admin.enableServer=false")]
     [InlineData("flushDelay=0")]
     [InlineData("serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory")]
-    public void Key_without_effect_causes_no_warning_if_it_matches_the_actual_behavior(string line) =>
+    public void Ignored_key_causes_no_warning_if_its_value_matches_the_actual_behavior(string line) =>
         Assert.Empty(Read($"dataDir=/d\n{line}\n").Warnings);
 
     [Fact]
-    public void Options_set_in_code_obey_the_same_ranges()
+    public void Options_set_in_code_are_validated_against_the_same_ranges()
     {
         CoordinationServerOptions options = new() { TickTime = TimeSpan.FromHours(2) };
         ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(options.Validate);

@@ -22,7 +22,7 @@ public sealed class SingleServerLineTests : IDisposable
     [InlineData($"{Line};127.0.0.1:15730\nclientPort=15730", "127.0.0.1")]
     [InlineData($"{Line};15730\nclientPortAddress=127.0.0.2", "127.0.0.2")]
     [InlineData($"{Line};15730", null)]
-    public void Server_line_supplies_the_client_address_that_the_file_omits(string lines, string? address)
+    public void Server_line_supplies_the_client_address_if_zoo_cfg_has_no_client_port(string lines, string? address)
     {
         ServerConfiguration configuration = Read(lines);
 

@@ -17,7 +17,7 @@ public sealed class ThrowingLoggerTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_logger_that_throws_stops_the_replica_and_not_the_process(bool throughTls)
+    public async Task Logger_exception_stops_the_replica_but_not_the_process(bool throughTls)
     {
         if (!throughTls)
             LinuxOnly.Require();

@@ -28,7 +28,7 @@ public sealed class UnneededDamageTests
     [InlineData(30, 25)]
     [InlineData(30, 30)]
     [InlineData(60, 50)]
-    public void Damaged_transaction_that_the_snapshot_contains_costs_no_vote(int snapshot, int damaged)
+    public void Member_keeps_its_vote_if_the_snapshot_covers_the_damaged_transaction(int snapshot, int damaged)
     {
         SimulatedDisk healthy = Member(snapshot);
         for (int at = 0; at < RecordLength; at++)
@@ -58,7 +58,7 @@ public sealed class UnneededDamageTests
     [InlineData(31, 31)]
     [InlineData(30, 31)]
     [InlineData(25, 40)]
-    public void Damaged_transaction_after_the_snapshot_costs_the_vote(int first, int second)
+    public void Member_loses_its_vote_if_a_transaction_after_the_snapshot_is_damaged(int first, int second)
     {
         SimulatedDisk disk = Member(30);
         Flip(disk, first);
@@ -69,7 +69,7 @@ public sealed class UnneededDamageTests
     }
 
     [Fact]
-    public void Truncation_through_skipped_damage_asks_for_a_snapshot()
+    public void Member_requests_a_snapshot_if_a_truncation_needs_the_damaged_part_of_the_log()
     {
         SimulatedDisk disk = Member(40);
         Flip(disk, 25);
@@ -83,7 +83,7 @@ public sealed class UnneededDamageTests
     [InlineData("lost log", "\"without a vote\"")]
     [InlineData("needsResync", "\"without a vote\"")]
     [InlineData("currentEpoch", "refused")]
-    public async Task Verify_reports_what_the_start_of_a_member_does(string fault, string expected)
+    public async Task Verify_predicts_how_a_member_would_start(string fault, string expected)
     {
         SimulatedDisk disk = Member(40);
         if (fault.EndsWith("damage", StringComparison.Ordinal))
@@ -119,7 +119,7 @@ public sealed class UnneededDamageTests
     }
 
     [Fact]
-    public void Accepting_a_loss_duplicates_only_the_data_that_is_kept()
+    public void Accepting_a_loss_copies_only_the_data_that_is_kept()
     {
         SimulatedDisk disk = ToSalvage();
         SortedDictionary<string, byte[]> before = History(disk, Files);

@@ -72,7 +72,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void A_new_snapshot_under_the_same_name_is_used_again()
+    public void New_snapshot_that_replaces_the_unparsable_one_is_used()
     {
         WriteHistory();
         Spoil(20, Orphan);
@@ -125,7 +125,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_reports_the_damage_and_that_a_start_is_possible()
+    public async Task Verify_reports_the_damage_and_that_the_server_can_still_start()
     {
         WriteHistory();
         Spoil(20, Orphan);
@@ -140,7 +140,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void No_changed_byte_under_valid_checksums_prevents_the_start(bool loadAhead)
+    public void Server_starts_whichever_snapshot_byte_is_changed_under_valid_checksums(bool loadAhead)
     {
         WriteHistory();
         Dictionary<string, byte[]> files =

@@ -20,7 +20,7 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_open_ACL_admits_only_the_superuser(bool skipAcl)
+    public async Task Open_root_ACL_authorizes_only_the_superuser(bool skipAcl)
     {
         CoordinationServerOptions options = Options();
         options.Security.SkipAccessLists = skipAcl;
@@ -77,7 +77,7 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(true, HttpStatusCode.OK)]
     [InlineData(false, HttpStatusCode.Forbidden)]
-    public async Task Only_the_named_users_are_admitted_whatever_the_ACL_says(bool namesSuper, HttpStatusCode super)
+    public async Task Only_the_configured_admin_users_are_authorized_regardless_of_the_ACL(bool namesSuper, HttpStatusCode super)
     {
         CoordinationServerOptions options = Options();
         options.Security.SkipAccessLists = true;
@@ -101,7 +101,7 @@ public sealed class AdminSecurityTests : IDisposable
     [InlineData("world:anyone")]
     [InlineData("x509:")]
     [InlineData("x509:CN=ops, O=Example")]
-    public void A_user_that_could_never_match_stops_the_start(string user)
+    public void Invalid_admin_user_entry_prevents_the_start(string user)
     {
         CoordinationServerOptions options = Options();
         options.Admin.Users = ["super", user];
@@ -114,7 +114,7 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(true, HttpStatusCode.BadRequest)]
     [InlineData(false, HttpStatusCode.OK)]
-    public async Task HTTPS_is_served_and_plain_HTTP_only_with_port_unification(bool force, HttpStatusCode plain)
+    public async Task HTTPS_port_accepts_plain_HTTP_only_with_port_unification(bool force, HttpStatusCode plain)
     {
         using TestAuthority authority = new();
         CoordinationServerOptions options = Options(authority);
@@ -128,7 +128,7 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_client_certificate_must_be_trusted_and_is_an_identity(bool isNamed)
+    public async Task Client_certificate_must_be_trusted_and_provides_an_identity(bool isNamed)
     {
         using TestAuthority authority = new();
         using TestAuthority other = new();

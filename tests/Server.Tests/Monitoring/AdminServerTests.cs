@@ -30,7 +30,7 @@ public sealed class AdminServerTests : IDisposable
     [InlineData(Provider + "prometheus.PrometheusMetricsProvider", false, true)]
     [InlineData("metricsProvider.httpPort=7070", false, true)]
     [InlineData(Provider + "impl.DefaultMetricsProvider metricsProvider.httpPort=7070", false, false)]
-    public void A_port_opens_only_if_the_configuration_asks_for_it(string settings, bool admin, bool prometheus)
+    public void HTTP_port_opens_only_if_configured(string settings, bool admin, bool prometheus)
     {
         CoordinationServerOptions options = Read(settings.Split(' ')).Options;
         Assert.Equal((admin, prometheus), (options.Admin.IsOn, options.Prometheus.IsOn));
@@ -97,7 +97,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Replies_have_Apaches_layout_whatever_a_path_contains()
+    public async Task Replies_have_Apaches_JSON_layout_for_any_characters_in_a_path()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -128,7 +128,7 @@ public sealed class AdminServerTests : IDisposable
     [InlineData("/zk/", "/zk")]
     [InlineData("zk", "/zk")]
     [InlineData("/", "")]
-    public async Task Commands_are_under_the_configured_path(string configured, string prefix)
+    public async Task Commands_are_served_under_the_configured_path(string configured, string prefix)
     {
         CoordinationServerOptions options = HttpProbe.Options(_directory.Path);
         options.Admin.CommandPath = configured;

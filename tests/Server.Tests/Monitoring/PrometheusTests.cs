@@ -51,7 +51,7 @@ public sealed class PrometheusTests : IDisposable
     }
 
     [Fact]
-    public async Task Namespaces_are_escaped_and_bounded()
+    public async Task Namespace_labels_are_escaped_and_limited_in_number()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();

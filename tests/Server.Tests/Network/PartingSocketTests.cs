@@ -49,7 +49,7 @@ public sealed class PartingSocketTests : IDisposable
     }
 
     [Fact]
-    public async Task Impatient_shutdown_does_not_wait_for_the_peer_to_close()
+    public async Task Immediate_shutdown_does_not_wait_for_the_peer_to_close()
     {
         Part();
         await End(isPatient: false).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
@@ -60,7 +60,7 @@ public sealed class PartingSocketTests : IDisposable
 
     /// <summary>Connection limits count descriptors, and a lingering connection still has one.</summary>
     [Fact]
-    public async Task A_connection_is_released_when_its_descriptor_is_closed_and_not_before()
+    public async Task Connection_slot_is_released_only_when_its_descriptor_is_closed()
     {
         TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Part(descriptor => new PolledConnection(

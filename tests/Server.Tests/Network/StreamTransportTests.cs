@@ -49,7 +49,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
 
     /// <summary>The event loop does that when a limit no longer holds a connection back.</summary>
     [Fact]
-    public async Task Ending_a_read_that_is_still_pending_loses_nothing()
+    public async Task Ending_a_pending_read_loses_no_data()
     {
         ClientConnection connection = await ConnectAsync();
         Assert.False(connection.Read());

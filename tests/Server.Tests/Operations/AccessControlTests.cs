@@ -68,7 +68,7 @@ public sealed class AccessControlTests
     [InlineData("1:2:3:4:5:6:7:8/112", "1:2:3:4:5:6:7:9", true)]
     [InlineData("010.0.0.1", "10.0.0.1", true)]
     [InlineData("010.0.0.1", "8.0.0.1", false)]
-    public void An_address_range_covers_its_prefix(string range, string address, bool covered) =>
+    public void Ip_ACL_with_a_range_matches_addresses_by_prefix(string range, string address, bool covered) =>
         Assert.Equal(covered, AddressRange.Contains(range, address));
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class CreateOperationTests
     public CreateOperationTests() => _client = _driver.Connect();
 
     [Fact]
-    public void The_stat_of_a_new_znode_is_that_of_its_transaction()
+    public void Stat_of_a_new_znode_has_the_zxid_and_time_of_its_transaction()
     {
         Reply reply = _client.Create2("/a", [1, 2, 3]);
         Create2Response made = reply.Read<Create2Response>();
@@ -70,7 +70,7 @@ public sealed class CreateOperationTests
     [InlineData("/open", 0, true, ErrorCode.NodeExists)]
     [InlineData("/e/there", 0, true, ErrorCode.NoChildrenForEphemerals)]
     [InlineData("", 0, true, ErrorCode.BadArguments)]
-    public void Create_reports_the_first_broken_rule(string path, int mode, bool validAcl, ErrorCode expected)
+    public void Invalid_create_returns_the_error_of_the_first_failed_check(string path, int mode, bool validAcl, ErrorCode expected)
     {
         _client.Made("/open");
         _client.Made("/e", CreateMode.Ephemeral);
@@ -149,7 +149,7 @@ public sealed class CreateOperationTests
     }
 
     [Fact]
-    public void An_exhausted_sequence_fails_its_multi()
+    public void Exhausted_sequence_number_fails_the_whole_multi()
     {
         _client.Made("/s");
         _driver.Replica.State.Tree.RaiseParent("/s/n", int.MaxValue - 1, new Zxid(1));

@@ -76,7 +76,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_certificates_subject_is_an_identity()
+    public void Certificate_subject_becomes_an_identity_of_the_client()
     {
         ReplicaDriver driver = With(new AccessRules { HasX509 = true });
         TestClient bob = driver.Connect(certificateSubject: Subject);

@@ -11,7 +11,7 @@ public sealed class MultiOperationTests
     public MultiOperationTests() => _client = _driver.Connect();
 
     [Fact]
-    public void All_parts_share_one_zxid_and_see_each_other()
+    public void Operations_of_a_multi_share_one_zxid_and_see_earlier_changes()
     {
         Reply reply = _client.Multi(
             Create("/m"),
@@ -87,7 +87,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void A_rolled_back_multi_does_not_disturb_what_is_pipelined_around_it()
+    public void Rolled_back_multi_does_not_affect_other_pipelined_requests()
     {
         _client.Made("/p");
         _driver.AutoPersist = false;
@@ -105,7 +105,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void An_empty_multi_takes_a_zxid()
+    public void Empty_multi_consumes_a_zxid()
     {
         Zxid before = _driver.Replica.LastProcessed;
         Reply reply = _client.Multi();
@@ -140,7 +140,7 @@ public sealed class MultiOperationTests
     [InlineData("/absent", ErrorCode.NoNode)]
     [InlineData("/hidden", ErrorCode.NoAuth)]
     [InlineData("/a", ErrorCode.BadVersion)]
-    public void A_check_reports_the_first_broken_rule(string path, ErrorCode expected)
+    public void Invalid_check_operation_returns_the_error_of_the_first_failed_rule(string path, ErrorCode expected)
     {
         _client.Made("/a");
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);
@@ -157,7 +157,7 @@ public sealed class MultiOperationTests
         ErrorCode.MarshallingError, _client.Multi(Create("/a"), new MultiOperation(OpCode.Create, "/b", [])).Error);
 
     [Fact]
-    public void Watches_fire_part_by_part_before_the_reply()
+    public void Watches_fire_in_operation_order_before_the_multi_reply()
     {
         _client.Made("/w");
         _client.Made("/w/c");

@@ -24,7 +24,7 @@ public sealed class QuotaTests
     private static ReplicaOptions Enforcing => new() { TickMilliseconds = 200_000, Rules = new WriteRules { EnforceQuota = true } };
 
     [Fact]
-    public void Usage_is_computed_when_the_stats_znode_is_created_and_then_kept_current()
+    public void Quota_usage_is_computed_when_the_stats_znode_is_created_and_then_kept_current()
     {
         Limit("/a", "count=-1,bytes=-1");
         Assert.Equal("count=3,bytes=7", Text(Usage));
@@ -43,7 +43,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Multi_computes_the_usage_of_its_new_stats_znodes_at_its_end()
+    public void Multi_computes_the_usage_of_its_new_stats_znodes_after_its_last_operation()
     {
         _client.Multi(
             new MultiOperation(OpCode.Create, "/zookeeper/quota/a", null, Acl.Open),
@@ -128,7 +128,7 @@ public sealed class QuotaTests
     [InlineData("count=-1,bytes=-1=;byteHardLimit=8;countHardLimit=3", ErrorCode.QuotaExceeded, ErrorCode.QuotaExceeded, ErrorCode.Ok)]
     [InlineData("count=1,bytes=1=;byteHardLimit=8;countHardLimit=4", ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok)]
     [InlineData("", ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok)]
-    public void Hard_limits_refuse_and_soft_ones_do_not(string limits, ErrorCode createEmpty, ErrorCode create, ErrorCode set)
+    public void Hard_quota_rejects_writes_and_soft_quota_does_not(string limits, ErrorCode createEmpty, ErrorCode create, ErrorCode set)
     {
         Limit("/a", limits);
         Assert.Equal(set, _client.SetData("/a", [1, 2, 3, 4]).Error);

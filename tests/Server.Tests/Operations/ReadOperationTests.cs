@@ -34,7 +34,7 @@ public sealed class ReadOperationTests
         Assert.Equal(ErrorCode.Ok, _client.Call(code, new GetDataRequest("", false)).Error);
 
     [Fact]
-    public void Exists_reports_BadArguments_for_a_nul_NoAuth_without_permission_and_NoNode_if_missing()
+    public void Exists_reports_BadArguments_for_a_nul_character_NoAuth_if_denied_and_NoNode_if_missing()
     {
         Assert.Equal(ErrorCode.BadArguments, _client.Exists("/a\0").Error);
         Assert.Equal(ErrorCode.NoAuth, _client.Exists("/hidden").Error);
@@ -74,7 +74,7 @@ public sealed class ReadOperationTests
     [InlineData("/b/e", 0)]
     [InlineData("a", 0)]
     [InlineData("/ae", 0)]
-    public void Ephemerals_of_the_session_are_listed_by_a_plain_prefix(string? prefix, int expected)
+    public void Ephemerals_of_the_session_are_filtered_by_string_prefix(string? prefix, int expected)
     {
         _client.Made("/a/e1", CreateMode.Ephemeral);
         _client.Made("/e2", CreateMode.Ephemeral);

@@ -83,7 +83,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void Authenticated_user_is_an_identity_of_only_its_connection()
+    public void Authenticated_user_applies_only_to_its_own_connection()
     {
         ReplicaDriver driver = With();
         TestClient bob = driver.Connect();

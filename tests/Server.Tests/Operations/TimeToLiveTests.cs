@@ -83,7 +83,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public void Ttl_runs_from_the_last_set_and_spares_a_znode_with_children()
+    public void Ttl_counts_from_the_last_setData_and_does_not_delete_a_znode_with_children()
     {
         Create(_client, OpCode.CreateTtl, "/set", 5, 90_000).Read<Create2Response>();
         Create(_client, OpCode.CreateTtl, "/parent", 5, 1000).Read<Create2Response>();
@@ -111,7 +111,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public void Expired_znode_with_an_uncommitted_set_is_not_deleted()
+    public void Expired_znode_with_an_uncommitted_setData_is_not_deleted()
     {
         Create(_client, OpCode.CreateTtl, "/t", 5, 1000).Read<Create2Response>();
         _driver.AutoPersist = false;
@@ -131,7 +131,7 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.CreateTtl, 4, -1, OpCode.Create2, ErrorCode.Ok)]
     [InlineData(OpCode.CreateTtl, 5, 0, OpCode.Error, ErrorCode.BadArguments)]
     [InlineData(OpCode.CreateTtl, 99, 1000, OpCode.Error, ErrorCode.BadArguments)]
-    public void Mode_decides_the_kind_of_a_ttl_create_in_a_multi(OpCode code, int mode, long timeToLive, OpCode result, ErrorCode error)
+    public void Create_mode_determines_the_znode_kind_of_a_ttl_create_in_a_multi(OpCode code, int mode, long timeToLive, OpCode result, ErrorCode error)
     {
         MultiResult only = _client.MultiResults(
             new MultiOperation(code, "/m", [], Acl.Open, (CreateMode)mode, TimeToLive: timeToLive)).Single();

@@ -74,14 +74,14 @@ public sealed class TransactionCodecTests
     }
 
     [Fact]
-    public void Close_in_the_old_format_has_no_path_list()
+    public void CloseSession_in_the_old_format_has_no_path_list()
     {
         var close = new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), new CloseSessionTransaction(null), null);
         Assert.Null(Assert.IsType<CloseSessionTransaction>(TransactionCodec.Read(Bytes(close)).Record).Paths);
     }
 
     [Fact]
-    public void A_close_without_paths_may_have_a_digest()
+    public void CloseSession_without_paths_can_have_a_digest()
     {
         // An Apache server writes this with closeSessionTxn.enabled=false.
         const string Entry = "0100001143960000" + "00000000" + "0000000100000007" + "000001A1F7E11606" + "FFFFFFF5" + "00000002" + "1234567851C6D660";

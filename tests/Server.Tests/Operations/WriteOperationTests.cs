@@ -41,7 +41,7 @@ public sealed class WriteOperationTests
     [InlineData("/a", 7, ErrorCode.BadVersion)]
     [InlineData("/a", -2, ErrorCode.BadVersion)]
     [InlineData("/a", 0, ErrorCode.NotEmpty)]
-    public void A_delete_reports_the_first_broken_rule(string path, int version, ErrorCode expected)
+    public void Invalid_delete_returns_the_error_of_the_first_failed_check(string path, int version, ErrorCode expected)
     {
         Zxid before = _driver.Replica.LastProcessed;
         Reply reply = _client.Delete(path, version);
@@ -69,7 +69,7 @@ public sealed class WriteOperationTests
     [InlineData("/locked", 5, ErrorCode.NoAuth)]
     [InlineData("/a", 5, ErrorCode.BadVersion)]
     [InlineData("/a", -2, ErrorCode.BadVersion)]
-    public void A_set_reports_the_first_broken_rule(string path, int version, ErrorCode expected) =>
+    public void Invalid_setData_returns_the_error_of_the_first_failed_check(string path, int version, ErrorCode expected) =>
         Assert.Equal(expected, _client.SetData(path, [1], version).Error);
 
     [Fact]
@@ -97,11 +97,11 @@ public sealed class WriteOperationTests
     [InlineData("/absent", true, 5, ErrorCode.NoNode)]
     [InlineData("/locked", true, 5, ErrorCode.NoAuth)]
     [InlineData("/a", true, 5, ErrorCode.BadVersion)]
-    public void SetAcl_reports_the_first_broken_rule(string path, bool validAcl, int version, ErrorCode expected) =>
+    public void Invalid_setAcl_returns_the_error_of_the_first_failed_check(string path, bool validAcl, int version, ErrorCode expected) =>
         Assert.Equal(expected, _client.Error(OpCode.SetAcl, new SetAclRequest(path, validAcl ? Acl.Open : [], version)));
 
     [Fact]
-    public void Failed_writes_take_consecutive_zxids()
+    public void Failed_writes_consume_consecutive_zxids()
     {
         long first = _client.Delete("/absent").Zxid;
         long second = _client.SetData("/absent", []).Zxid;

@@ -152,7 +152,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(ReleasesWithRepair))]
-    public async Task A_member_finishes_a_stored_repair_and_keeps_its_earlier_quarantine(string release)
+    public async Task Member_completes_a_recorded_pending_repair_and_keeps_its_earlier_quarantine(string release)
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "repair");

@@ -15,7 +15,7 @@ public sealed class AuditTests
     private string[] Operations => [.. Lines.Select(static line => line.Split("\toperation=")[1].Replace('\t', ' '))];
 
     [Fact]
-    public void A_line_has_Apaches_fields_in_Apaches_order()
+    public void Audit_line_has_Apaches_fields_in_the_same_order()
     {
         TestClient client = _driver.Connect(address: "10.1.2.3");
         client.AddDigest("alice:secret");
@@ -58,7 +58,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void A_multi_has_a_line_per_write_or_one_line_if_it_fails()
+    public void Multi_logs_one_line_per_write_or_a_single_line_if_it_fails()
     {
         TestClient client = _driver.Connect();
         client.Multi(
@@ -92,7 +92,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void A_write_rejected_for_a_full_disk_is_a_failure()
+    public void Write_rejected_for_a_full_disk_is_logged_as_a_failure()
     {
         TestClient client = _driver.Connect();
         _driver.Turn(() => _driver.Replica.SetDiskReserve(isReached: true));
@@ -101,7 +101,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void An_abandoned_write_has_an_unknown_outcome()
+    public void Abandoned_write_is_logged_with_an_unknown_outcome()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -111,7 +111,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Text_from_clients_cannot_add_a_field_a_user_or_a_line()
+    public void Client_text_cannot_inject_a_field_a_user_or_a_line()
     {
         TestClient client = _driver.Connect();
         client.AddDigest("eve,root\tresult=success\r\n:secret");
@@ -137,7 +137,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Long_digest_names_are_cut_and_do_not_hide_verified_identities()
+    public void Long_digest_names_are_truncated_and_do_not_hide_verified_identities()
     {
         AuthId[] identities = [new("ip", "10.0.0.1"), new("digest", new string('a', 60_000) + ":hash"), new("sasl", "eve")];
         string user = AuditFormat.Format(new AuditRecord(AuditOperation.Delete, AuditResult.Success) { Identities = identities }, "zk")
@@ -146,7 +146,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Nothing_is_recorded_by_default()
+    public void Auditing_is_off_by_default()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();

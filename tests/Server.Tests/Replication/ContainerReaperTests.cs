@@ -130,7 +130,7 @@ public sealed class ContainerReaperTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public void By_default_empty_containers_do_not_pile_up_however_fast_they_appear(int levels)
+    public void Empty_containers_are_deleted_as_fast_as_they_appear_by_default(int levels)
     {
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
         DataTree tree = driver.Replica.State.Tree;
@@ -149,7 +149,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Many_containers_in_use_do_not_keep_the_server_checking()
+    public void Many_non_empty_containers_do_not_cause_continuous_checks()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
         DataTree tree = driver.Replica.State.Tree;
@@ -182,7 +182,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Frequent_checks_do_not_exceed_an_explicit_limit()
+    public void Frequent_checks_do_not_exceed_the_configured_deletion_rate()
     {
         var driver = new ReplicaDriver(
             new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = 60, ContainerCheckIntervalMilliseconds = 100 });

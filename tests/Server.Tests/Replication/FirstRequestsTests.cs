@@ -7,7 +7,7 @@ public sealed class FirstRequestsTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void A_client_creates_reads_sets_lists_and_deletes()
+    public void Client_can_create_read_set_list_and_delete_znodes()
     {
         TestClient client = _driver.Connect();
         Assert.Equal("/a", client.Made("/a", data: "one"u8.ToArray()));

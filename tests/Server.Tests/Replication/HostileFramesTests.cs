@@ -103,7 +103,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void A_clients_deleteContainer_is_refused_without_a_zxid_and_the_connection_stays()
+    public void DeleteContainer_from_a_client_is_refused_without_a_zxid_and_the_connection_stays_open()
     {
         TestClient client = _driver.Connect();
         client.Made("/x");

@@ -41,7 +41,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Forty_creates_with_a_long_identity_are_refused_as_a_whole()
+    public void Multi_of_forty_creates_with_a_long_identity_is_refused_as_a_whole()
     {
         TestClient client = LongNamed(60_000);
         IReadOnlyList<MultiResult> results = client.MultiResults([.. Enumerable.Range(0, 40).Select(static i => Create($"/n{i}", Own))]);
@@ -71,7 +71,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Twenty_thousand_small_creates_fit_unless_each_has_a_long_identity()
+    public void Multi_of_twenty_thousand_small_creates_fits_unless_each_has_a_long_identity()
     {
         TestClient client = LongNamed(1000);
         Assert.Contains(

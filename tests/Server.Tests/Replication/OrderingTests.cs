@@ -48,7 +48,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void Replies_come_in_the_order_of_requests()
+    public void Replies_arrive_in_request_order()
     {
         var sent = new List<int>();
         for (int i = 0; i < 10; i++)

@@ -12,7 +12,7 @@ public sealed class ProbeTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void Probe_on_a_full_disk_is_limited_to_six_per_session_timeout()
+    public void Quorum_probes_on_a_full_disk_are_limited_to_six_per_session_timeout()
     {
         TestClient client = _driver.Connect(timeout: 12_000);
         TestClient other = _driver.Connect(timeout: 12_000);
@@ -32,7 +32,7 @@ public sealed class ProbeTests
     [Theory]
     [InlineData(4_000)]
     [InlineData(40_000)]
-    public void Five_probes_per_session_timeout_are_always_accepted(int timeout)
+    public void Five_quorum_probes_per_session_timeout_are_always_accepted(int timeout)
     {
         TestClient client = _driver.Connect(timeout: timeout);
         _driver.Replica.SetDiskReserve(true);
@@ -58,7 +58,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public void Multi_that_writes_or_has_too_many_checks_is_not_a_probe()
+    public void Multi_that_writes_or_has_too_many_checks_is_not_a_quorum_probe()
     {
         TestClient client = _driver.Connect();
         _driver.Replica.SetDiskReserve(true);

@@ -12,14 +12,14 @@ namespace Coordination.Server.Tests.Replication;
 public sealed class RecoveryTests
 {
     [Fact]
-    public void Replaying_all_of_a_log_over_any_later_snapshot_converges()
+    public void Replaying_the_whole_log_over_any_later_snapshot_gives_the_same_tree()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
         Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
     }
 
     [Fact]
-    public void Pipelined_writes_plan_the_digests_that_applying_them_produces()
+    public void Digests_planned_for_pipelined_writes_match_the_applied_tree()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
         Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
@@ -65,7 +65,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_close_without_paths_deletes_what_the_session_owns()
+    public void CloseSession_without_paths_deletes_the_sessions_ephemerals()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
@@ -93,7 +93,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Entries_that_the_snapshot_holds_are_skipped()
+    public void Log_entries_that_the_snapshot_contains_are_skipped()
     {
         var driver = new ReplicaDriver();
         driver.Connect().Made("/a");

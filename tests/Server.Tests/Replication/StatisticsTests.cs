@@ -17,7 +17,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void Frames_are_counted_with_handshakes_and_events()
+    public void Packet_counts_include_handshakes_and_events()
     {
         TestClient client = _driver.Connect();
         client.Made("/a");
@@ -33,7 +33,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void Latency_runs_from_arrival_to_reply()
+    public void Latency_is_measured_from_arrival_to_reply()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;

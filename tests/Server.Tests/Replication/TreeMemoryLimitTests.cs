@@ -50,7 +50,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void A_multi_is_checked_by_its_net_growth()
+    public void Multi_is_checked_against_the_limit_by_its_net_growth()
     {
         TestClient client = Full();
         IReadOnlyList<MultiResult> grown = client.MultiResults(
@@ -66,7 +66,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void Uncommitted_writes_count_and_failed_ones_do_not()
+    public void Uncommitted_writes_count_toward_the_limit_and_failed_writes_do_not()
     {
         TestClient client = _server.Connect();
         _server.AutoPersist = false;

@@ -76,7 +76,7 @@ public sealed class TreeReserveTests
     [Theory]
     [InlineData(0)]
     [InlineData(int.MaxValue)]
-    public void Successive_sessions_cannot_keep_the_reserve_with_containers_that_never_get_a_child(long maxNeverUsed)
+    public void Containers_that_never_get_a_child_cannot_exhaust_the_reserve_across_sessions(long maxNeverUsed)
     {
         ReplicaDriver server = new(_server.Options with { ContainerMaxNeverUsedMilliseconds = maxNeverUsed }, _server.Recover());
         for (int i = 0; i < 20; i++)
@@ -94,7 +94,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void A_container_without_a_child_stays_while_it_is_new_or_the_tree_is_within_its_limit()
+    public void Never_used_container_is_kept_while_it_is_new_or_the_tree_is_within_its_limit()
     {
         int interval = _server.Options.ContainerCheckIntervalMilliseconds;
         _server.Advance(interval - 1);
@@ -108,7 +108,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void A_container_with_data_gets_no_reserve_and_is_not_deleted_to_free_it()
+    public void Container_with_data_cannot_use_the_reserve_and_is_not_deleted_to_free_memory()
     {
         ReplicaDriver roomy = new();
         CreateRequest request = new("/kept", [1], Acl.Open, CreateMode.Container);

@@ -123,7 +123,7 @@ public sealed class AclMatrixTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Hashes_are_shown_to_administrators_only(string scheme)
+    public void Digest_hashes_are_shown_only_with_admin_permission(string scheme)
     {
         foreach (Permissions right in (Permissions[])[Permissions.Read, Permissions.Admin, Permissions.All])
         {

@@ -41,7 +41,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void Changed_password_changes_the_fingerprint()
+    public void Changed_key_store_password_changes_the_fingerprint()
     {
         CertificateStoreFile file = new() { Location = _directory.Combine("a.p12"), PasswordPath = _directory.Combine("password") };
         File.WriteAllText(file.Location, "store");

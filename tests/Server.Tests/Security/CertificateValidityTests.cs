@@ -39,7 +39,7 @@ public sealed class CertificateValidityTests : IDisposable
     [Theory]
     [InlineData(-5, -1, "expired")]
     [InlineData(2, 9, "not valid before")]
-    public async Task Certificate_outside_its_validity_does_not_replace_a_valid_one(int from, int until, string cause)
+    public async Task Expired_or_not_yet_valid_certificate_does_not_replace_a_valid_one(int from, int until, string cause)
     {
         Write("CN=valid", -1, 10);
         await using TlsCertificates certificates = Watch();

@@ -48,7 +48,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Sessions_from_before_the_secret_keep_their_password_and_later_ones_get_a_keyed_one()
+    public async Task Sessions_that_predate_the_secret_keep_their_password_and_later_ones_get_a_keyed_password()
     {
         string? secret = null;
         await using EmbeddedServer server = await StartAsync(options => options.Security.EnsembleSecretFile = secret);
@@ -70,7 +70,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Advice_for_a_damaged_session_passwords_file_keeps_sessions_protected()
+    public async Task Following_the_advice_for_a_damaged_session_passwords_file_keeps_sessions_protected()
     {
         await using EmbeddedServer server = await StartAsync(null);
         using RawClient client = await ConnectAsync(server);

@@ -40,7 +40,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(1, 3, false)]
     [InlineData(0, 3, false)]
     [InlineData(2, 0, false)]
-    public async Task Adjacent_rounds_of_the_rolling_change_connect(int learnerRound, int leaderRound, bool connects)
+    public async Task Members_connect_if_they_are_at_most_one_step_apart_in_enabling_TLS(int learnerRound, int leaderRound, bool connects)
     {
         (Learner.Enabled, Learner.PortUnification) = (learnerRound >= 2, learnerRound is 1 or 2);
         (Leader.Enabled, Leader.PortUnification) = (leaderRound >= 2, leaderRound is 1 or 2);
@@ -55,7 +55,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData("127.0.0.9", false)]
     [InlineData("web.test.invalid", false)]
     [InlineData("localhost", false)]
-    public async Task Incoming_certificate_needs_a_member_host_or_the_peer_address(string name, bool connects)
+    public async Task Certificate_of_an_incoming_peer_must_name_a_member_host_or_the_peer_address(string name, bool connects)
     {
         Learner.Certificate = PeerPair.Issue(_pair.Authority, name);
         Assert.Equal(connects, await _pair.ConnectsAsync());
@@ -64,7 +64,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Outgoing_connection_needs_the_host_of_the_member_that_it_dials()
+    public async Task Certificate_of_a_dialed_member_must_name_that_members_host()
     {
         Leader.Certificate = PeerPair.Issue(_pair.Authority, "zk3.test.invalid");
         Learner.VerifyIncomingHostNames = false;
@@ -74,7 +74,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Common_name_counts_only_without_alternative_names()
+    public async Task Common_name_is_used_only_if_the_certificate_has_no_alternative_names()
     {
         Learner.Certificate = _pair.Authority.Issue("CN=zk1.test.invalid", static _ => { });
         Assert.True(await _pair.ConnectsAsync());
@@ -100,7 +100,7 @@ public sealed class PeerTlsTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Untrusted_expired_and_one_way_certificates_are_rejected(bool ofLearner)
+    public async Task Untrusted_expired_and_single_purpose_certificates_are_rejected(bool ofLearner)
     {
         (QuorumTlsOptions side, string host) = ofLearner ? (Learner, "zk1.test.invalid") : (Leader, "zk2.test.invalid");
         Learner.VerifyHostNames = Leader.VerifyHostNames = false;
@@ -151,7 +151,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Revocation_checks_reject_a_chain_that_they_cannot_cover()
+    public async Task Revocation_check_rejects_a_chain_whose_status_cannot_be_determined()
     {
         using TestAuthority issuer = _pair.Authority.Certify("CN=Issuer");
         Learner.Certificate = PeerPair.Issue(issuer, "zk1.test.invalid");
@@ -181,7 +181,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData("zk1.test.invalid", 9, false)]
     [InlineData("*.test.invalid", 1, false)]
     [InlineData("127.0.0.1", 1, false)]
-    public async Task Binding_admits_a_certificate_only_for_its_own_server_id(string name, long claimed, bool connects)
+    public async Task BindCertificateToServerId_admits_a_certificate_only_for_its_own_server_id(string name, long claimed, bool connects)
     {
         Learner.Certificate = PeerPair.Issue(_pair.Authority, name);
         _pair.ClaimedId = claimed;
@@ -247,7 +247,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void Jks_file_may_be_PKCS12_as_keytool_writes_it()
+    public void File_with_a_jks_extension_can_contain_PKCS12_as_keytool_writes_it()
     {
         using TempDirectory directory = new();
         CertificateStoreFile file = new() { Location = directory.Combine("keystore.jks"), Password = "secret" };

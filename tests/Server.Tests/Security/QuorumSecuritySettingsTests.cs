@@ -36,7 +36,7 @@ public sealed class QuorumSecuritySettingsTests : IDisposable
     [InlineData("portUnification=true", "portUnification has no effect")]
     [InlineData(Stores + "portUnification=true", "still connect without TLS")]
     [InlineData(Stores + "sslQuorum=true\nssl.quorum.clientAuth=none", "any host can join")]
-    public void Settings_that_protect_nothing_get_a_warning(string lines, string warning)
+    public void Ineffective_security_settings_cause_a_warning(string lines, string warning)
     {
         string said = Assert.Single(Read(lines).Warnings);
         Assert.Contains(warning, said, StringComparison.Ordinal);
@@ -44,7 +44,7 @@ public sealed class QuorumSecuritySettingsTests : IDisposable
     }
 
     [Fact]
-    public void Old_versions_in_the_protocol_list_are_dropped()
+    public void Obsolete_TLS_versions_in_the_protocol_list_are_dropped()
     {
         CoordinationServerOptions options = Read($"sslQuorum=true\n{Stores}ssl.quorum.enabledProtocols=TLSv1,TLSv1.1,TLSv1.2").Options;
         Assert.Equal(SslProtocols.Tls12, options.QuorumTls.Protocols);

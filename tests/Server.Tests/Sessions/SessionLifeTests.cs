@@ -45,7 +45,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void A_close_deletes_the_ephemerals_under_one_zxid_then_answers_then_ends_the_connection()
+    public void CloseSession_deletes_the_ephemerals_under_one_zxid_before_it_responds_and_disconnects()
     {
         TestClient client = _driver.Connect();
         TestClient other = _driver.Connect();
@@ -107,7 +107,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void A_lost_connection_leaves_session_and_ephemerals_until_the_timeout()
+    public void Session_and_ephemerals_survive_a_lost_connection_until_the_timeout()
     {
         TestClient client = _driver.Connect(4000);
         client.Made("/e", CreateMode.Ephemeral);
@@ -132,7 +132,7 @@ public sealed class SessionLifeTests
     }
 
     [Fact]
-    public void A_closed_session_does_not_expire_as_well()
+    public void Closed_session_is_not_expired_later()
     {
         TestClient client = _driver.Connect(4000);
         _driver.AutoPersist = false;

@@ -7,7 +7,7 @@ public sealed class SessionPartsTests
     [Theory]
     [InlineData(0x0100000000000001L, "054cc74a37327db215e702e20c73f005")]
     [InlineData(0x100000000000000aL, "64f1a94a57acd90ae03507bb2e1f5707")]
-    public void The_password_is_the_one_that_Apache_computes(long id, string expected)
+    public void Session_password_matches_the_one_that_Apache_computes(long id, string expected)
     {
         byte[] password = SessionPassword.For(id);
         Assert.Equal(expected, Convert.ToHexStringLower(password));
@@ -42,7 +42,7 @@ public sealed class SessionPartsTests
         Assert.Equal(expected, new SessionExpiry(2000).DeadlineOf(now, timeout));
 
     [Fact]
-    public void Sessions_expire_in_order_of_deadlines_then_of_touches()
+    public void Sessions_expire_in_deadline_order_and_then_in_touch_order()
     {
         var expiry = new SessionExpiry(1000);
         Session[] sessions = [new(1, 5000), new(2, 2000), new(3, 5000), new(4, 2000)];

@@ -41,7 +41,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void With_a_shared_secret_the_clock_in_the_session_id_decides_whether_it_predates_the_secret()
+    public void Timestamp_in_the_session_id_decides_whether_a_session_predates_a_shared_secret()
     {
         SessionPasswords shared = new(Secret, Since) { AreShared = true };
         const long server = 0x700000000000000;
@@ -52,7 +52,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void A_session_is_not_taken_over_with_a_guessed_password()
+    public void Session_cannot_be_resumed_with_a_guessed_password()
     {
         ReplicaDriver driver = new(new ReplicaOptions
         {
@@ -114,7 +114,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void Session_ids_of_server_255_start_with_its_id()
+    public void Session_ids_of_server_255_start_with_the_server_id()
     {
         ReplicaDriver driver = new(new ReplicaOptions { ServerId = 255, SessionIdSeedMilliseconds = 1 });
 

@@ -18,7 +18,7 @@ public sealed class CrashTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 64, SnapRetainCount = 2, Random = new Random(1) };
 
     [Fact]
-    public void Every_crash_leaves_a_directory_that_opens_with_everything_acknowledged()
+    public void Directory_opens_with_all_acknowledged_entries_after_a_crash_at_any_point()
     {
         int last = Count(new SimulatedDisk());
         Assert.InRange(last, 100, 1000);

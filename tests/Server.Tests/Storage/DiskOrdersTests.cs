@@ -64,7 +64,7 @@ public sealed class DiskOrdersTests
     }
 
     [Fact]
-    public void Entries_of_an_epoch_that_was_not_promised_are_never_written()
+    public void Entries_of_an_epoch_that_was_not_accepted_are_never_written()
     {
         SimulatedDisk disk = new();
         using StorageEngine engine = Open(disk);

@@ -40,7 +40,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Last_quarter_of_the_reserve_is_kept_for_existing_sessions_and_snapshots_that_free_space_may_use_the_rest()
+    public void Last_quarter_of_the_reserve_is_for_sessions_and_snapshots_that_free_space_can_use_the_rest()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])

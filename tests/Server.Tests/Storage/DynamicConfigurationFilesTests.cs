@@ -39,7 +39,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void A_committed_configuration_has_its_version_in_the_name_and_a_proposed_one_in_the_text()
+    public void Committed_configuration_has_its_version_in_the_file_name_and_a_proposed_one_in_the_content()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);
@@ -86,7 +86,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void Every_crash_leaves_the_old_configuration_with_its_proposal_or_the_new_configuration()
+    public void Crash_at_any_point_leaves_the_old_configuration_with_its_proposal_or_the_new_configuration()
     {
         SimulatedDisk whole = Disk();
         Run(whole);

@@ -51,7 +51,7 @@ public sealed class EpochFilesTests
     [InlineData(null)]
     [InlineData("4")]
     [InlineData("torn")]
-    public void A_log_beyond_the_current_epoch_is_refused_unless_it_was_announced(string? announced)
+    public void Log_beyond_the_current_epoch_is_refused_unless_its_epoch_was_saved_as_pending(string? announced)
     {
         SimulatedDisk disk = Disk(accepted: 6, current: 4);
         if (announced is not null)
@@ -75,7 +75,7 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void Every_crash_leaves_files_that_open_with_what_was_saved_or_what_was_being_saved()
+    public void Crash_at_any_point_leaves_the_saved_epochs_or_those_being_saved()
     {
         SimulatedDisk whole = new();
         new Life(whole).Run();
@@ -100,7 +100,7 @@ public sealed class EpochFilesTests
 
     /// <summary>The format has no checksum, but a flipped bit must never produce epochs that are out of order.</summary>
     [Fact]
-    public void Every_flipped_bit_is_refused_or_keeps_the_order_of_the_epochs()
+    public void Flipped_bit_is_refused_or_leaves_the_epochs_in_order()
     {
         var last = Zxid.Create(12, 3);
         int refused = 0;

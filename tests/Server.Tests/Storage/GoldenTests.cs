@@ -44,7 +44,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void A_changed_byte_in_a_log_costs_at_most_its_last_record_or_is_refused()
+    public void Changed_byte_in_a_log_is_refused_or_loses_at_most_the_last_record()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -70,7 +70,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Missing_end_marker_drops_the_last_record_and_is_refused_in_any_other()
+    public void Missing_end_marker_drops_the_last_record_and_is_refused_in_an_earlier_record()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -180,7 +180,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void An_older_snapshot_is_not_used_when_the_log_does_not_reach_the_damaged_one()
+    public void Older_snapshot_is_not_used_if_the_log_does_not_reach_the_damaged_snapshot()
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Put(Golden.File("snapshot.25"), []);
@@ -193,7 +193,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void A_missing_log_in_the_middle_is_a_gap_and_refused()
+    public void Missing_log_in_the_middle_is_refused_as_a_gap()
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Delete(Golden.File("snapshot.25"));

@@ -31,7 +31,7 @@ public sealed class HistoryCostTests
     }
 
     [Fact]
-    public void A_log_from_before_a_restart_is_scanned_once()
+    public void Log_written_before_a_restart_is_scanned_only_once()
     {
         OpenWithLog().Dispose();
         using StorageEngine engine = StorageEngine.Open(_disk, Options);
@@ -59,7 +59,7 @@ public sealed class HistoryCostTests
     }
 
     [Fact]
-    public void A_log_with_a_bad_header_is_closed()
+    public void Log_file_with_a_bad_header_is_not_left_open()
     {
         using StorageEngine engine = StorageEngine.Open(_disk, Options);
         _files.Put(Path.Combine(Options.LogFiles, "log.1"), [.. Enumerable.Repeat((byte)7, 100)]);
@@ -74,7 +74,7 @@ public sealed class HistoryCostTests
     [InlineData("/snapshot.1", 100)]
     [InlineData("/snapshot.1.gz", 100)]
     [InlineData("/snapshot.1.snappy", 100)]
-    public void A_snapshot_with_a_bad_header_is_closed(string path, int length)
+    public void Snapshot_file_with_a_bad_header_is_not_left_open(string path, int length)
     {
         _files.Put(path, [.. Enumerable.Repeat((byte)7, length)]);
 

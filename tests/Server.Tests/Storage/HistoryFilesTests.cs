@@ -135,7 +135,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Slowest_reader_loses_its_logs_when_pinned_logs_exceed_their_budget()
+    public void Logs_of_the_slowest_reader_are_purged_when_pinned_logs_exceed_their_budget()
     {
         long file = new LogLengths().OfOne();
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options with { MaxPinnedLogBytes = 3 * file });

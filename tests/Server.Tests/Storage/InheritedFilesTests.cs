@@ -32,7 +32,7 @@ public sealed class InheritedFilesTests
     }
 
     [Fact]
-    public void Trusted_log_must_start_at_the_beginning()
+    public void Log_without_a_snapshot_is_accepted_only_if_it_starts_at_the_first_transaction()
     {
         SimulatedDisk disk = Golden.Load("restarted");
         foreach (DiskEntry file in disk.List(Golden.File("").TrimEnd('/', '\\')).Where(static file => DataFileName.LooksLikeSnapshot(file.Name)))

@@ -53,7 +53,7 @@ public sealed class LogTailTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_changed_length_never_hides_the_records_that_follow(bool isInMulti)
+    public void Corrupt_record_length_never_hides_the_records_that_follow(bool isInMulti)
     {
         byte[] entry = WithRecordInside(Entries.Data(4, 3000));
         SimulatedDisk disk = Write(3, isInMulti ? InMulti(entry) : entry, followers: 3);

@@ -27,7 +27,7 @@ public sealed class MemberCrashTests
     [InlineData(2, 12)]
     [InlineData(1, 0)]
     [InlineData(5, 30)]
-    public void Crash_during_truncation_leaves_a_prefix_of_the_history_that_reaches_the_target(int kept, int cut)
+    public void Crash_during_truncation_leaves_a_prefix_of_the_history_that_includes_the_target(int kept, int cut)
     {
         SimulatedDisk whole = Member(kept);
         long old = Last(whole);

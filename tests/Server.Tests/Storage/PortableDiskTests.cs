@@ -59,7 +59,7 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void The_directory_lock_excludes_a_second_server_and_names_the_first(bool firstIsPortable, bool secondIsPortable)
+    public void Directory_lock_excludes_a_second_server_and_the_error_names_the_first(bool firstIsPortable, bool secondIsPortable)
     {
         PhysicalDisk second = secondIsPortable ? _disk : PhysicalDisk.Instance;
         using (DataDirectoryLock.Take(firstIsPortable ? _disk : PhysicalDisk.Instance, _directory.Path))
@@ -93,7 +93,7 @@ public sealed class PortableDiskTests : IDisposable
     }
 
     [Fact]
-    public void A_denied_write_is_a_disk_exception()
+    public void Denied_write_throws_a_disk_exception()
     {
         string path = _directory.Combine("file");
         _disk.Open(path, DiskOpenMode.Create).Dispose();
@@ -149,7 +149,7 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData("Windows", 112, true, false, false)]
     [InlineData("Windows", 28, false, false, false)]
     [InlineData("Windows", 1, false, false, false)]
-    public void An_error_number_has_the_meaning_of_its_operating_system(string system, int error, bool full, bool denied, bool locked)
+    public void Error_numbers_are_interpreted_per_operating_system(string system, int error, bool full, bool denied, bool locked)
     {
         ErrorNumbering numbering = Enum.Parse<ErrorNumbering>(system);
 

@@ -27,7 +27,7 @@ public sealed class PurgeTests : IDisposable
     }
 
     [Fact]
-    public void Hurried_purge_deletes_one_batch_and_leaves_the_rest_for_the_next_purge()
+    public void Interrupted_purge_deletes_one_batch_and_leaves_the_rest_for_the_next_purge()
     {
         using StorageEngine engine = OpenWithOldSnapshots();
         string[] first = [.. engine.Purge(isHurried: static () => true)];

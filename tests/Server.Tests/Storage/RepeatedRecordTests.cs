@@ -25,7 +25,7 @@ public sealed class RepeatedRecordTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Each_transaction_is_replayed_and_sent_to_learners_once(bool inTwoFiles)
+    public void Duplicated_transaction_is_replayed_and_sent_to_learners_only_once(bool inTwoFiles)
     {
         Zxid[] first = History[..8];
         Zxid[] again = History[3..];
@@ -68,7 +68,7 @@ public sealed class RepeatedRecordTests : IDisposable
     [Theory]
     [InlineData(1, 6, "is out of order after")]
     [InlineData(2, 8, "missing")]
-    public void Out_of_order_record_that_is_no_duplicate_is_refused_and_so_is_a_gap(int epoch, uint counter, string reason)
+    public void Out_of_order_record_or_gap_is_refused_if_it_is_not_a_duplicate(int epoch, uint counter, string reason)
     {
         Write([.. History, History[6], Zxid.Create(epoch, counter)]);
 

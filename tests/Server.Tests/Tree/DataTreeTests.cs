@@ -12,14 +12,14 @@ public sealed class DataTreeTests
     [InlineData("/zookeeper", -2, 0, 2)]
     [InlineData("/zookeeper/quota", 0, 0, 0)]
     [InlineData("/zookeeper/config", 0, -1, 0)]
-    public void A_fresh_tree_shows_Apaches_stats(string path, int cversion, int aversion, int children)
+    public void New_tree_has_the_same_stats_as_in_Apache(string path, int cversion, int aversion, int children)
     {
         ZnodeStat stat = _tree.Find(path)!.Value.ToWireStat();
         Assert.Equal(new ZnodeStat(0, 0, 0, 0, 0, cversion, aversion, 0, 0, children, 0), stat);
     }
 
     [Fact]
-    public void A_fresh_tree_has_Apaches_size()
+    public void New_tree_has_the_same_size_as_in_Apache()
     {
         Assert.Equal(4, _tree.Count);
         Assert.Equal(44, _tree.ApproximateDataSize);
@@ -134,7 +134,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void The_data_size_follows_every_change()
+    public void Data_size_is_updated_by_every_change()
     {
         long before = _tree.ApproximateDataSize;
         Make("/abc", 1, data: [1, 2, 3]);

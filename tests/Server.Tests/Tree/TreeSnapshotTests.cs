@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Tree;
 public sealed class TreeSnapshotTests
 {
     [Fact]
-    public void An_empty_servers_snapshot_is_as_long_as_Apaches()
+    public void Snapshot_of_an_empty_server_has_the_same_length_as_in_Apache()
     {
         // Apache's file has 457 bytes, including a 16-byte header, two 13-byte checksums and a 20-byte digest.
         var tree = new DataTree();
@@ -39,7 +39,7 @@ public sealed class TreeSnapshotTests
     }
 
     [Fact]
-    public void Slices_are_bounded()
+    public void Snapshot_slices_are_limited_in_size()
     {
         var tree = new DataTree();
         for (int i = 1; i <= 200; i++)
@@ -66,7 +66,7 @@ public sealed class TreeSnapshotTests
     }
 
     [Fact]
-    public void Only_one_snapshot_is_written_at_a_time_and_an_abandoned_one_holds_nothing()
+    public void Only_one_snapshot_is_written_at_a_time_and_an_abandoned_one_retains_no_data()
     {
         var tree = new DataTree();
         TreeSnapshot first = tree.BeginSnapshot(Zxid.Zero, []);
@@ -97,7 +97,7 @@ public sealed class TreeSnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_written_during_change_equals_the_tree_at_its_zxid()
+    public void Snapshot_written_during_changes_equals_the_tree_at_its_zxid()
     {
         Gen<(byte Kind, byte Target, byte Slice)> step =
             from kind in Gen.Choose(0, 9)

@@ -35,7 +35,7 @@ public sealed class SiblingEventTests
     }
 
     [Fact]
-    public void Other_clients_get_the_standard_event()
+    public void Clients_that_did_not_opt_in_get_the_standard_event()
     {
         _holder.Exists(OptInPath);
 
@@ -50,7 +50,7 @@ public sealed class SiblingEventTests
     [InlineData("waiter's znode is gone")]
     [InlineData("parent is not readable")]
     [InlineData("long name")]
-    public void Listing_is_omitted_from_the_event(string reason)
+    public void Event_omits_the_siblings_if_they_cannot_be_listed_safely(string reason)
     {
         _waiter.Exists(OptInPath);
 
@@ -72,7 +72,7 @@ public sealed class SiblingEventTests
     [Theory]
     [InlineData(SiblingListing.MaxChildren, true)]
     [InlineData(SiblingListing.MaxChildren + 1, false)]
-    public void Only_short_queues_are_listed(int remaining, bool isListed)
+    public void Event_lists_the_siblings_only_for_short_queues(int remaining, bool isListed)
     {
         _waiter.Exists(OptInPath);
         for (int i = 1; i < remaining; i++)

@@ -108,7 +108,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void A_failed_read_leaves_no_watch()
+    public void Failed_read_sets_no_watch()
     {
         _client.GetData("/none", watch: true);
         _client.GetChildren("/none", watch: true);
@@ -146,7 +146,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void Children_event_is_checked_against_the_parents_ACL_and_a_delete_event_against_the_deleted_znodes()
+    public void Children_event_uses_the_parents_ACL_and_delete_event_uses_the_deleted_znodes_ACL()
     {
         _other.Made(P);
         _other.Create(P + "/secret", acl: [new(Permissions.None, "world", "anyone")]).Read<CreateResponse>();

@@ -60,7 +60,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void Leader_ignores_a_vote_from_an_earlier_round()
+    public void Leader_does_not_adopt_a_vote_from_an_earlier_round()
     {
         LeaderElection election = Settled(PeerState.Leading);
         election.Receive(3, Says(PeerState.Looking, Vote(3, epoch: 9, round: 2)), 0);

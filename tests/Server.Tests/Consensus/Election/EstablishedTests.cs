@@ -87,7 +87,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Server_leads_on_the_votes_of_followers_only_if_they_are_from_its_round()
+    public void Server_becomes_leader_on_its_followers_votes_only_if_they_are_from_its_round()
     {
         LeaderElection election = Begun(2);
         election.Receive(1, Says(PeerState.Following, Vote(2)), 0);
@@ -165,7 +165,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Non_member_reports_its_history_without_a_candidate_and_follows_the_leader()
+    public void Non_member_votes_for_no_candidate_but_reports_its_history_and_follows_the_leader()
     {
         LeaderElection election = Begun(9, counter: 5);
         Assert.Equal(Vote(long.MinValue, counter: 5), election.Current);

@@ -63,7 +63,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Server_enters_a_later_round_with_the_better_of_the_received_and_its_initial_vote()
+    public void Server_joins_a_later_round_and_votes_for_the_better_of_the_received_and_its_initial_vote()
     {
         LeaderElection election = Begun(2, counter: 5);
         election.Receive(3, Says(PeerState.Looking, Vote(3, counter: 9)), 0);
@@ -162,7 +162,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void The_final_wait_ends_when_all_have_voted()
+    public void Final_wait_ends_early_when_all_servers_have_voted()
     {
         LeaderElection election = Begun(1);
         election.Receive(3, Says(PeerState.Looking, Vote(3)), 1);
@@ -211,7 +211,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void An_untrusted_database_neither_votes_nor_is_voted_for()
+    public void Server_with_an_untrusted_database_neither_votes_nor_receives_votes()
     {
         LeaderElection election = Begun(2);
         election.Receive(1, Says(PeerState.Looking, new Vote(1, Untrusted, 9, 1)), 0);
@@ -227,7 +227,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Server_with_a_lost_disk_ignores_its_former_followers_and_resends_often()
+    public void Server_with_a_lost_disk_ignores_its_former_followers_and_keeps_resending_notifications()
     {
         LeaderElection election = NewElection(2);
         election.Begin(new Candidacy(election.Electorate, IsObserver: false, Untrusted, 0), 0);
@@ -263,7 +263,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Notification_with_the_own_id_or_an_invalid_state_is_ignored()
+    public void Notification_with_the_receivers_own_id_or_an_invalid_state_is_ignored()
     {
         LeaderElection election = Begun(2);
         election.Receive(2, Says(PeerState.Looking, Vote(3, epoch: 9)), 0);

@@ -17,7 +17,7 @@ public sealed class ConfigurationFilesTests
     /// An application's member list may be outdated and have a smaller quorum. The list in a <c>zoo.cfg</c> is authoritative, as in Apache.
     /// </summary>
     [Fact]
-    public void Stored_configuration_must_also_agree_unless_a_zoo_cfg_or_a_reset_overrides_it()
+    public void Quorum_of_the_stored_configuration_is_also_required_unless_zoo_cfg_or_a_reset_overrides_it()
     {
         RecoveredState state = Showing(Five, First + 7);
         EnsembleOptions options = Started(Three, 0);
@@ -57,7 +57,7 @@ public sealed class ConfigurationFilesTests
     [InlineData(First + 9, First + 7, First + 7)]
     [InlineData((2 * First), First + 7, 2 * First)]
     [InlineData(First + 9, 0, 0)]
-    public void Proposed_configuration_counts_if_it_was_logged_or_is_a_leaders_first(long proposed, long shown, long expected)
+    public void Proposed_configuration_is_kept_if_it_was_logged_or_is_a_leaders_first_proposal(long proposed, long shown, long expected)
     {
         EnsembleOptions options = Started(Three, 0);
         options.Proposed = QuorumConfiguration.Parse(Three).WithVersion(proposed);

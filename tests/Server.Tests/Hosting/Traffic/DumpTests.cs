@@ -55,7 +55,7 @@ public sealed class DumpTests
     [InlineData("cons")]
     [InlineData("stat")]
     [InlineData("dump")]
-    public void Many_clients_that_do_not_read_share_a_few_listings(string word)
+    public void Clients_that_do_not_read_their_listings_share_a_few_copies(string word)
     {
         const int Askers = 50;
         using TrafficDriver server = new(new TrafficLimits());

@@ -34,7 +34,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Counting_descendants_is_a_large_read()
+    public void Counting_descendants_is_queued_as_a_large_read()
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] readers = Connect(server, 40);
@@ -94,7 +94,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Writers_take_turns_while_commits_are_slow_and_reads_continue()
+    public void Writers_are_served_in_rotation_while_commits_are_slow_and_reads_continue()
     {
         using TrafficDriver server = new(new TrafficLimits { MaxBytesInFlight = 1000 });
         ScriptedConnection[] writers = Connect(server, 3);

@@ -115,7 +115,7 @@ public sealed class UnreadTests
 
     /// <summary>The client's pings are not processed while it has unread responses.</summary>
     [Fact]
-    public void A_session_lives_as_long_as_its_client_reads()
+    public void Session_stays_alive_while_its_client_reads_responses()
     {
         using TrafficDriver server = new(Limits, new ReplicaOptions { SessionIdSeedMilliseconds = 1, TickMilliseconds = 1 * Seconds });
         server.Ticks = true;
@@ -235,7 +235,7 @@ public sealed class UnreadTests
     }
 
     [Fact]
-    public void Requests_queued_after_a_write_are_bounded_in_bytes_and_all_answered()
+    public void Requests_queued_after_a_write_are_limited_in_bytes_and_all_are_answered()
     {
         const int Each = 100 << 10;
         TrafficLimits limits = new() { MaxWaitingBytes = Each };

@@ -24,7 +24,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Message_to_the_own_id_is_dropped()
+    public void Message_to_the_servers_own_id_is_dropped()
     {
         _links.Send(5, Message(1));
         Assert.Empty(Take());
@@ -185,7 +185,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Lost_server_that_is_unreachable_is_retried_later()
+    public void Disconnected_server_that_cannot_be_reached_is_retried_later()
     {
         Connect(2, 77, Message(1));
         _links.Lost(2, 77);

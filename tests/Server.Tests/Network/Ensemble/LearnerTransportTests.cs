@@ -97,7 +97,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
 
     /// <summary>An elected Apache server opens its port 200 ms after a Coordination server knows the result, and is tried for 400 ms.</summary>
     [Fact]
-    public async Task A_leader_that_does_not_listen_yet_is_tried_for_as_long_as_Apaches_followers_try()
+    public async Task Connecting_to_a_leader_that_is_not_listening_yet_is_retried_as_long_as_in_Apache()
     {
         LinuxOnly.Require();
         LearnerTransport transport = Create(TransportKind.Polling, new());
@@ -135,7 +135,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     [Theory]
     [InlineData(1, "leader")]
     [InlineData(2, ": wrong certificate")]
-    public async Task A_failed_handshake_with_the_leader_counts_as_one_try(int failures, string outcome)
+    public async Task Failed_handshake_with_the_leader_counts_as_one_attempt(int failures, string outcome)
     {
         ScriptedSecurity security = new((server, _) => server == 7 && failures-- > 0 ? throw new IOException("wrong certificate") : Task.CompletedTask);
         LearnerTransport transport = Create(

@@ -14,7 +14,7 @@ public sealed class EnsembleIdentityTests
     private const string Other = "22222222222222222222222222222222";
 
     [Fact]
-    public void The_leader_rejects_every_write_to_the_identity()
+    public void Leader_rejects_every_client_write_to_the_ensemble_identity()
     {
         ScriptedEnsemble world = Start();
         foreach (TestClient client in (TestClient[])[world.Leader.Connect(), world.Followers[0].Connect()])
@@ -30,7 +30,7 @@ public sealed class EnsembleIdentityTests
     }
 
     [Fact]
-    public void A_standalone_server_neither_loses_nor_copies_an_identity()
+    public void Standalone_server_rejects_writes_that_would_set_or_erase_an_ensemble_identity()
     {
         ReplicaOptions options = new() { SessionIdSeedMilliseconds = 1 };
         Assert.Equal(ErrorCode.BadArguments, new ReplicaDriver(options).Connect().SetData(Path, Encoding.ASCII.GetBytes($"ensemble={Old}")).Error);
@@ -46,7 +46,7 @@ public sealed class EnsembleIdentityTests
     [InlineData(Old, $"ensemble={Old}", "x", "")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other}")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other} zxid=500000001")]
-    public void The_leader_replaces_a_clients_value_with_the_identity(string expected, params string[] values)
+    public void Leader_restores_an_ensemble_identity_that_a_client_overwrote(string expected, params string[] values)
     {
         ScriptedEnsemble world = Start(values);
         AssertIdentity(world, expected, values.Length + 1);

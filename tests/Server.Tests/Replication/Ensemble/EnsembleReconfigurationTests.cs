@@ -126,7 +126,7 @@ public sealed class EnsembleReconfigurationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Member_list_that_would_not_parse_back_is_refused(bool throughFollower)
+    public void Member_list_that_could_not_be_parsed_after_logging_is_refused(bool throughFollower)
     {
         ScriptedEnsemble world = new(spares: 1);
         TestClient client = (throughFollower ? world.Followers[0] : world.Leader).Connect();

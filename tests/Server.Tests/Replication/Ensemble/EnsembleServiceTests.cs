@@ -28,7 +28,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Replies_come_in_the_order_of_the_requests(int seed)
+    public void Replies_arrive_in_request_order(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient[] clients = [.. world.Members.Select(static member => member.Connect())];
@@ -124,7 +124,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void An_event_comes_before_any_reply_that_shows_the_change(int seed)
+    public void Watch_event_arrives_before_any_reply_that_shows_the_change(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient watching = world.Followers[0].Connect();
@@ -155,7 +155,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_sync_at_a_follower_shows_what_was_acknowledged_elsewhere(int seed)
+    public void Sync_on_a_follower_reveals_writes_acknowledged_by_other_members(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient writing = world.Leader.Connect();

@@ -11,7 +11,7 @@ public sealed class EnsembleSessionTests
     private const int Timeout = 1000;
 
     [Fact]
-    public void A_session_moves_and_its_old_connection_may_read_but_not_write()
+    public void Old_connection_of_a_moved_session_can_read_but_not_write()
     {
         ScriptedEnsemble world = new();
         TestClient old = world.Followers[0].Connect();
@@ -126,7 +126,7 @@ public sealed class EnsembleSessionTests
 
     /// <summary>The client moves to another server before the session's creation is durable on the leader.</summary>
     [Fact]
-    public void Session_move_takes_effect_even_if_the_leaders_disk_lacks_the_session()
+    public void Session_move_takes_effect_before_the_session_is_durable_on_the_leader()
     {
         ScriptedEnsemble world = new();
         ScriptedMember leader = world.Leader;
@@ -256,7 +256,7 @@ public sealed class EnsembleSessionTests
 
     /// <summary>The old server reports the session to the leader once more, with the shorter timeout that it negotiated.</summary>
     [Fact]
-    public void Session_that_moves_with_a_longer_timeout_keeps_it()
+    public void Session_that_moves_with_a_longer_timeout_keeps_that_timeout()
     {
         ScriptedEnsemble world = new();
         TestClient old = world.Followers[0].Connect(timeout: Timeout);
@@ -310,7 +310,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Closing_a_session_on_its_old_connection_closes_the_new_one()
+    public void Closing_a_session_on_its_old_connection_closes_its_new_connection()
     {
         ScriptedEnsemble world = new();
         TestClient old = world.Followers[0].Connect();

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Replication.Ensemble;
 public sealed class LeaderlessHandshakeTests
 {
     [Fact]
-    public void A_new_connection_is_closed_within_a_second_and_existing_clients_stay()
+    public void Leaderless_member_closes_a_new_connection_within_a_second_and_keeps_existing_clients()
     {
         ScriptedEnsemble world = new(syncLimit: 50);
         ScriptedMember alone = world.Followers[0];
@@ -28,7 +28,7 @@ public sealed class LeaderlessHandshakeTests
     }
 
     [Fact]
-    public void A_leader_whose_followers_are_gone_closes_a_new_connection_before_it_steps_down()
+    public void Leader_without_followers_closes_a_new_connection_even_before_it_steps_down()
     {
         ScriptedEnsemble world = new(syncLimit: 50);
         ScriptedMember leader = world.Leader;

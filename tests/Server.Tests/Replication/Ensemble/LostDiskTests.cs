@@ -44,7 +44,7 @@ public sealed class LostDiskTests
     /// <summary>Follows the manual: the new members that can vote must not form a quorum without the server that has the data.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Standalone_server_grown_to_three_members_gets_no_leader_without_its_data(int seed)
+    public void Ensemble_grown_from_a_standalone_server_elects_no_leader_without_that_server(int seed)
     {
         ScriptedEnsemble world = new(seed, starts: false);
         ScriptedMember[] order = [.. world.Members];
