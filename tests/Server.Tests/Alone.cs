@@ -1,5 +1,5 @@
 namespace Coordination.Server.Tests;
 
-/// <summary>Tests that observe or block the whole process run alone.</summary>
+/// <summary>The collection for tests that observe or block the whole process. They do not run in parallel with other tests.</summary>
 [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
 public sealed class Alone;

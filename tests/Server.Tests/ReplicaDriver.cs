@@ -29,13 +29,12 @@ internal sealed class ReplicaDriver : IClientHost
     /// <summary>Monotonic milliseconds.</summary>
     public long Now { get; set; } = 5_000_000;
 
-    /// <summary>Wall clock, milliseconds.</summary>
+    /// <summary>The wall clock in milliseconds.</summary>
     public long Wall => Now + 1_700_000_000_000;
 
     /// <summary>Whether the log is persisted at the end of every iteration.</summary>
     public bool AutoPersist { get; set; } = true;
 
-    /// <summary>Every log entry so far.</summary>
     public List<byte[]> Log { get; } = [];
 
     public List<TraceEvent> Trace { get; } = [];

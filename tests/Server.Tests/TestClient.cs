@@ -35,7 +35,6 @@ internal sealed record Reply(ReplyHeader Header, byte[] Body)
 /// <summary>The server side of a <see cref="TestClient"/> link.</summary>
 internal interface IClientHost
 {
-    /// <summary>Delivers a frame to the server.</summary>
     void Hand(ClientLink link, byte[] frame);
 
     /// <summary>Reports that the client has disconnected.</summary>
@@ -101,7 +100,6 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
     public ErrorCode Error<T>(OpCode type, T record)
         where T : IJuteRecord<T> => Call(type, record).Error;
 
-    /// <summary>The next frame.</summary>
     public Reply Next()
     {
         byte[] frame = NextFrame();

@@ -3,7 +3,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Backup;
 
-/// <summary>Retention by time, on a server that writes once a second and takes a snapshot every five.</summary>
+/// <summary>Tests time-based retention on a server that writes once a second and takes a snapshot every five seconds.</summary>
 public sealed class HistoryRetentionTests
 {
     private const int Period = 160;

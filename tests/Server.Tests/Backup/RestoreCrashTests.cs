@@ -9,7 +9,9 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Backup;
 
-/// <summary>The power fails at each operation of a restore. The server then starts with all of the old data, or with all of the new.</summary>
+/// <summary>
+/// Cuts the power at each disk operation of a restore. The server must then start with either all old data or all new data.
+/// </summary>
 public sealed class RestoreCrashTests
 {
     private const int OldCount = 12;

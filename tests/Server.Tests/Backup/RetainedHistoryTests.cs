@@ -6,7 +6,6 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Backup;
 
-/// <summary>Rebuilding a past state from snapshots and logs.</summary>
 public sealed class RetainedHistoryTests
 {
     [Theory]

@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Configuration;
 
-/// <summary>A directory with configuration files. <c>{home}</c> in a text stands for its path.</summary>
+/// <summary>A directory with configuration files. <c>{home}</c> in a text is replaced by the directory's path.</summary>
 internal sealed class ConfigurationFixture : IDisposable
 {
     public const string Members = "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888\n";
@@ -23,7 +23,9 @@ internal sealed class ConfigurationFixture : IDisposable
         return path;
     }
 
-    /// <summary>Reads a <c>zoo.cfg</c>, or none if the text is null, with variables of the form <c>NAME=value</c>.</summary>
+    /// <summary>
+    /// Reads a <c>zoo.cfg</c> with this text (null for no file), and environment variables of the form <c>NAME=value</c>.
+    /// </summary>
     public ServerConfiguration Read(string? text, params string[] variables)
     {
         Hashtable environment = [];
@@ -35,7 +37,7 @@ internal sealed class ConfigurationFixture : IDisposable
     public string Refusal(string? text, params string[] variables) =>
         Assert.Throws<ServerConfigurationException>(() => Read(text, variables)).Message;
 
-    /// <summary>Asserts the values in force, given as <c>key=value</c> and separated by <c>|</c>.</summary>
+    /// <summary>Asserts the effective settings, given as <c>key=value</c> pairs separated by <c>|</c>.</summary>
     public void AssertValues(ServerConfiguration configuration, string expected)
     {
         string[] pairs = Expand(expected).Split('|');

@@ -12,7 +12,7 @@ public sealed class DeploymentTests : IDisposable
     private const string Tls = "secureClientPort=2281\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
         + "ssl.keyStore.location={home}/keys.p12\nssl.keyStore.password=p # w\nssl.trustStore.location={home}/roots.p12\n";
 
-    /// <summary>The name, the file, <c>JVMFLAGS</c>, the values in force, and a part of each warning.</summary>
+    /// <summary>Each case has a name, a <c>zoo.cfg</c>, <c>JVMFLAGS</c>, the expected settings, and part of each warning.</summary>
     private static readonly (string Name, string File, string Flags, string Values, string[] Warnings)[] Deployments =
     [
         ("sample file", Single + Limits + "#maxClientCnxns=60\n", "", "tickTime=2000|members=0", []),

@@ -5,7 +5,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Configuration;
 
-/// <summary>Files as people type them and as Windows tools save them.</summary>
+/// <summary>Configuration files with the comments, quotes and encodings that manual editing and Windows tools produce.</summary>
 public sealed class EditedFileTests : IDisposable
 {
     private readonly ConfigurationFixture _files = new();

@@ -5,7 +5,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>A <c>jute.maxbuffer</c> that Apache ignores applies only while no member may be an Apache server.</summary>
+/// <summary>A <c>jute.maxbuffer</c> that Apache would ignore applies only while all members are known to run Coordination.</summary>
 public sealed class ApacheSizeLimitTests
 {
     private const int Limit = 8 << 20;

@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>A learner that needs the log files joins although every write evicts an entry from the history in memory.</summary>
+/// <summary>A learner that needs the log files can catch up even if every write evicts an entry from the history in memory.</summary>
 public sealed class CatchUpTests
 {
     [Theory]

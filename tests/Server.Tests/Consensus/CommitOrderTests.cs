@@ -5,7 +5,6 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The commit point under every order of acknowledgements.</summary>
 public sealed class CommitOrderTests
 {
     /// <summary>Each server acknowledges its proposals in order. The test tries every interleaving of the servers.</summary>
@@ -22,7 +21,7 @@ public sealed class CommitOrderTests
 
         void Explore()
         {
-            // A match index sorts its values in place, so each path gets its own instance.
+            // A match index sorts its values in place, so each interleaving gets its own instance.
             var marks = new MatchIndex(quorum);
             for (int i = 0; i < voters; i++)
                 marks.Set(i + 1, acknowledged[i]);

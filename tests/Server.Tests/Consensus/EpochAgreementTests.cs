@@ -5,7 +5,6 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>How a prospective leader chooses its epoch.</summary>
 public sealed class EpochAgreementTests
 {
     private static readonly Zxid Last = Zxid.Create(3, 7);

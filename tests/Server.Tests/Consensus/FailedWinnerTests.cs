@@ -152,7 +152,7 @@ public sealed class FailedWinnerTests
         Assert.Equal(follows, script.IsConnecting);
     }
 
-    /// <summary>At a first start, server 2 wins with the vote of server 1 just before both hear of server 3.</summary>
+    /// <summary>At the first start, server 2 wins with the vote of server 1 just before both receive the vote of server 3.</summary>
     [Fact]
     public void Election_winner_steps_down_when_its_voters_choose_a_better_candidate_in_the_same_round()
     {

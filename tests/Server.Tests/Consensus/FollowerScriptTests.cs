@@ -192,7 +192,7 @@ public sealed class FollowerScriptTests
     }
 
     /// <summary>
-    /// This holds under any leader, including Apache. Otherwise the configuration from before both changes would decide on the second.
+    /// This holds under any leader, including Apache. Otherwise the quorum from before both changes would decide the second change.
     /// </summary>
     [Fact]
     public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()
@@ -208,8 +208,8 @@ public sealed class FollowerScriptTests
     }
 
     /// <summary>
-    /// The follower must forget it immediately. If the link broke before UPTODATE and this server became the leader, it would treat the
-    /// change as part of its own log.
+    /// The follower must discard the reconfiguration immediately. If the link broke before UPTODATE and this server became the leader, it
+    /// would treat the change as part of its own log.
     /// </summary>
     [Theory]
     [InlineData(false, false)]

@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The heartbeat finds a silent member quickly, and never mistakes a slow or older member for a dead one.</summary>
+/// <summary>The heartbeat detects a silent member quickly, and never mistakes a slow member or an older release for a dead one.</summary>
 public sealed class HeartbeatTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];
@@ -66,7 +66,7 @@ public sealed class HeartbeatTests
         Assert.All(world.World.Peers, peer => Assert.Equal((true, epoch), (peer.IsServing, peer.Core!.Status.Epoch)));
     }
 
-    /// <summary>Apache servers and release 0.1.0 announce no heartbeat, like a member that has it turned off.</summary>
+    /// <summary>Apache servers and release 0.1.0 announce no heartbeat, just like a member whose heartbeat is disabled.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

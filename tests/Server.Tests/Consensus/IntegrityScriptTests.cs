@@ -246,7 +246,7 @@ public sealed class IntegrityScriptTests
 
     private static ZabOptions Extended(ZabOptions options) => options with { ProtocolVersion = LearnerInfo.ExtendedVersion };
 
-    /// <summary>Server 1 of three, just started.</summary>
+    /// <summary>Creates server 1 of three, just after its start.</summary>
     private static CoreScript Member(Zxid last, Zxid committed, int room = 3) => new(
         sid: 1, voters: 3, last: last, accepted: last.Epoch, current: last.Epoch, options: Extended, starts: start => start with
         {

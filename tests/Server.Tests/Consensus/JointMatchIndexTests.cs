@@ -4,7 +4,6 @@ using Coordination.Server.Tests.Consensus.World;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>What a leader stores about the progress of its learners.</summary>
 public sealed class JointMatchIndexTests
 {
     [Fact]

@@ -93,7 +93,7 @@ public sealed class LeaderRelayTests
             script.Told.FindAll(static told => told.StartsWith("request", StringComparison.Ordinal)));
     }
 
-    /// <summary>One of the held requests may create that session, and an early revalidation would report it as missing.</summary>
+    /// <summary>One of the queued requests may create that session, and an early revalidation would report it as missing.</summary>
     [Fact]
     public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {

@@ -118,7 +118,7 @@ public sealed class LeaderScriptTests
         Assert.Equal((true, Zxid.Zero), (script.Core.MayPropose, script.Core.History.Last));
     }
 
-    /// <summary>The quorum needs both voters, so the leader could never reach it again if it lost its own acknowledgement.</summary>
+    /// <summary>The quorum needs both voters, so the leader could never commit again if it lost its own acknowledgement.</summary>
     [Fact]
     public void Learner_with_the_leaders_id_is_rejected_and_the_leader_keeps_its_vote()
     {

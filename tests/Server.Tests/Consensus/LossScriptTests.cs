@@ -115,7 +115,7 @@ public sealed class LossScriptTests
         return script.Reaches();
     }
 
-    /// <summary>Follows server 2 in epoch 1, has three entries and knows that two are committed.</summary>
+    /// <summary>Creates a follower of server 2 in epoch 1 that has three entries, two of them known to be committed.</summary>
     private static (CoreScript Script, ScriptLink Link) Serving(int voters)
     {
         var script = new CoreScript(sid: 1, voters);

@@ -12,7 +12,7 @@ public sealed class ObserverMasterScriptTests
 
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
-    /// <summary>Server 1 of two voters, following server 2 in the epoch after <paramref name="last"/>.</summary>
+    /// <summary>Creates server 1 of two voters as a follower of server 2, in the epoch after <paramref name="last"/>.</summary>
     private static (CoreScript Script, ScriptLink Leader) Following(Zxid last = default, Func<ZabOptions, ZabOptions>? options = null)
     {
         int epoch = last.Epoch + 1;

@@ -5,7 +5,6 @@ using FsCheck.Fluent;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>Which sets of voters form a quorum.</summary>
 public sealed class QuorumTests
 {
     private static readonly Gen<(long[] Ids, int[] Group, long[] Weights)> Ensembles =

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>A slow member takes bounded memory, on the leader and on itself.</summary>
+/// <summary>A slow member uses a bounded amount of memory, both on the leader and in its own process.</summary>
 public sealed class ReplicationLagTests
 {
     private const int Backlog = 8000;

@@ -5,7 +5,7 @@ using Coordination.Server.Tests.Consensus.World;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// What reactivates a member that is suspended because its disk is nearly full. The member is server 1, and server 2 leads.
+/// Tests which events wake a member that is suspended for a nearly full disk. The member is server 1, and server 2 leads.
 /// </summary>
 public sealed class RestingTests
 {

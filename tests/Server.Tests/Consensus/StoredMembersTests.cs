@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.World;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// Members whose settings can list other voters at each start. Servers 1 to 3 found the ensemble, and the world checks every commit against
-/// their quorum.
+/// The configured voters can differ at each start. Servers 1 to 3 form the original ensemble, and the simulation checks every commit
+/// against their quorum.
 /// </summary>
 public sealed class StoredMembersTests
 {
@@ -76,7 +76,7 @@ public sealed class StoredMembersTests
             int listed = 3;
             for (int round = 1; round <= 60; round++)
             {
-                // Until server 1 has stored a list, being listed alone looks like a first start.
+                // Until server 1 has stored a member list, it cannot tell a list that contains only itself from a first start.
                 if (world[1].Disk.Committed is not null && world.Check.CommittedCount > 0 && world.Chance.Next(4) == 0)
                     listed = Sizes[world.Chance.Next(Sizes.Length)];
                 Disturb(world, listed);

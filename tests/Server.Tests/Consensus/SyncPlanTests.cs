@@ -3,7 +3,6 @@ using Coordination.Server.Consensus.Leading;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>How the leader chooses a synchronization method from the learner's last zxid.</summary>
 public sealed class SyncPlanTests
 {
     // The leader's history: 1.1-1.9, 2.1-2.6, 4.1-4.8. Entries after 2.4 are in memory, and entries up to 4.6 are committed.

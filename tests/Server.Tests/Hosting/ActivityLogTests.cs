@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The audit log and the lines for ended sessions, as a running server writes them.</summary>
+/// <summary>Tests the audit log and the log messages for ended sessions on a running server.</summary>
 public sealed class ActivityLogTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

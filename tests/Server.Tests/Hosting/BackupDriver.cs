@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The snapshot and restore commands on byte arrays.</summary>
 internal static class BackupDriver
 {
     public static async Task<(Zxid Zxid, byte[] File)> SnapshotAsync(this ServerHost host)

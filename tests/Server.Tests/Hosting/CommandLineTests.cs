@@ -4,7 +4,6 @@ using Coordination.Server.Diagnostics;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Parsing of the server's command line.</summary>
 public sealed class CommandLineTests
 {
     [Theory]

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A create that queues for a busy lock shares its fsync with the next write.</summary>
+/// <summary>A create that joins the queue of a held lock is delayed, so that it shares its fsync with the next write.</summary>
 public sealed class CommitDelayTests
 {
     private readonly FakeTimeProvider _time = new();
@@ -138,7 +138,7 @@ public sealed class CommitDelayTests
 
         await server.Host.RestoreAsync(backup);
 
-        // A restored server grants no session for a while, and a stop writes whatever is still delayed.
+        // A restored server grants no session for a while, so stop the server to flush the delayed entries.
         await server.Host.StopAsync(CancellationToken.None);
         Assert.False(server.Host.Faulted.IsCompleted);
     }

@@ -11,7 +11,7 @@ public sealed class DiskFullTests : IDisposable
     internal static readonly DiskSpace Plenty = new(1L << 30, 1L << 32);
     internal static readonly DiskSpace Scarce = new(8L << 20, 1L << 32);
 
-    /// <summary>The request with which a Coordination client confirms that a quorum has heard from it.</summary>
+    /// <summary>The request that a Coordination client sends to confirm its session with a quorum.</summary>
     private static readonly MultiRequest Probe = new([new MultiOperation(OpCode.Check, "/", Version: -2)]);
 
     private readonly TempDirectory _directory = new();
@@ -157,7 +157,7 @@ public sealed class DiskFullTests : IDisposable
             Assert.Equal(before, Snapshots().Length);
     }
 
-    /// <summary>The log may be on another disk, or the space may be missing only briefly.</summary>
+    /// <summary>The log may be on another disk, or the disk may be full only briefly.</summary>
     [Theory]
     [InlineData("open")]
     [InlineData("pwrite")]

@@ -10,7 +10,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>How the operations of an embedded ensemble affect its members and their clients.</summary>
 public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan SyncLimit = new EmbeddedEnsembleOptions().TickTime * new EmbeddedEnsembleOptions().SyncLimit;
@@ -239,7 +238,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Equal(epoch, ensemble.Leader!.Epoch);
     }
 
-    /// <summary>The other members may need its vote even though it cannot lead.</summary>
+    /// <summary>The other members may need this member's vote even though it cannot lead.</summary>
     [Fact]
     public async Task Reconfigured_member_listens_on_its_new_election_port_even_if_its_quorum_port_is_taken()
     {

@@ -8,7 +8,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>How a <c>zoo.cfg</c> determines whether a server is an ensemble member, and with which ID.</summary>
 public sealed class EnsembleConfigurationTests : IDisposable
 {
     private const string Three = "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n";

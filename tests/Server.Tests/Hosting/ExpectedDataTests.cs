@@ -113,7 +113,7 @@ public sealed class ExpectedDataTests : IDisposable
         Directory.CreateDirectory(data);
         await File.WriteAllTextAsync(_directory.Combine("data/initialize"), "", TestContext.Current.CancellationToken);
 
-        // Nothing has been written, so the missing log is not a loss.
+        // Nothing has been written yet, so a missing log does not mean lost data.
         for (int start = 1; start <= 2; start++)
             await (await TestServer.StartAsync(options)).DisposeAsync();
         Assert.Empty(Directory.EnumerateFiles(_directory.Combine("log/version-2")));

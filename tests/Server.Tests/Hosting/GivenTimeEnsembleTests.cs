@@ -44,7 +44,7 @@ public sealed class GivenTimeEnsembleTests(ITestOutputHelper output) : IDisposab
         }
     }
 
-    /// <summary>The election must stop waiting for the vote of a member that is reachable and does not answer.</summary>
+    /// <summary>The election must stop waiting for the vote of a member that is reachable but does not respond.</summary>
     [Fact]
     public async Task Election_ends_without_a_paused_voter_on_a_frozen_clock()
     {

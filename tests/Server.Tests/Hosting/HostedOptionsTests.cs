@@ -120,7 +120,7 @@ public sealed class HostedOptionsTests : IDisposable
         File.Delete(_directory.Combine("myid"));
         Assert.Contains("delete 'myid', 'ensemble.dynamic' and 'ensemble.dynamic.next' in that directory", Refusal(options), StringComparison.Ordinal);
 
-        // Deleting the files leaves the ensemble on purpose.
+        // An operator deletes these files to take the server out of the ensemble on purpose.
         File.Delete(_directory.Combine("ensemble.dynamic"));
         Assert.Empty(Resolve(options));
         Assert.Null(options.Ensemble.Members);

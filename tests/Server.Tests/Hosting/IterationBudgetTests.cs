@@ -62,7 +62,7 @@ public sealed class IterationBudgetTests : IDisposable
         TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
         int LookOnceATurn(Replica replica, ClientTraffic traffic)
         {
-            // These calls keep the clock racing during the fsync, which would expire the session.
+            // The fast clock also advances during the fsync, so keep the session from expiring.
             replica.Excuse(replica.Links.Single());
             sent.Add(replica.Statistics.PacketsSent);
             if (sent[^1] - sent[0] < reads + 1)

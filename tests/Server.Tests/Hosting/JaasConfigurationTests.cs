@@ -2,7 +2,6 @@ using Coordination.Server.Configuration;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Parsing of the JAAS file that lists the SASL users.</summary>
 public sealed class JaasConfigurationTests
 {
     private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule";

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The server's log output on standard output.</summary>
 public sealed class LineLoggersTests
 {
     [Fact]

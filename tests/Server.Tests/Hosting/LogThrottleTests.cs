@@ -4,7 +4,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Rate limiting of log messages that remote peers can trigger.</summary>
 public sealed class LogThrottleTests
 {
     private readonly FakeTimeProvider _time = new();

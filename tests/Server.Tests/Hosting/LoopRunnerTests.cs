@@ -25,7 +25,7 @@ public sealed class LoopRunnerTests
 
         bool Turn()
         {
-            // The iteration releases ownership, and another thread posts before the runner sees the release.
+            // The iteration releases the loop, and another thread posts an input before the runner sees the release.
             if (++turns == 1)
             {
                 Thread poster = new(() => runner.Wake(brief: false));

@@ -147,7 +147,7 @@ public sealed class MemberRepairTests
         return state;
     }
 
-    /// <summary>Has 40 transactions of epoch 3, and knows that 30 are committed.</summary>
+    /// <summary>Creates a disk with 40 transactions of epoch 3, of which 30 are recorded as committed.</summary>
     private static SimulatedDisk Healthy()
     {
         SimulatedDisk disk = new();

@@ -43,7 +43,9 @@ public sealed class MemberVoteTests
         }
     }
 
-    /// <summary>Release 0.1.1 does not record a refusal, so only the gaps keep such a history from being mixed with another.</summary>
+    /// <summary>
+    /// Release 0.1.1 does not record that it refused a leader, so only the gaps in the commit record can reveal a forked history.
+    /// </summary>
     [Fact]
     public void History_without_a_recorded_refusal_keeps_its_vote_and_forks_are_still_detected()
     {
@@ -123,7 +125,7 @@ public sealed class MemberVoteTests
         Assert.Equal((true, Last), (start.IsTrusted, start.Last));
     }
 
-    /// <summary>Apache ZooKeeper and release 0.1.1 record no match.</summary>
+    /// <summary>Apache ZooKeeper and release 0.1.1 do not record that a digest has matched.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -166,7 +168,7 @@ public sealed class MemberVoteTests
         return store.StartOf(store.Recover(1 << 20), QuorumConfiguration.Parse("server.1=127.0.0.1:1:2"), proposed: null);
     }
 
-    /// <summary>Has ten committed transactions of epoch 3, and a snapshot of the last one.</summary>
+    /// <summary>Creates a disk with ten committed transactions of epoch 3, and a snapshot after the last one.</summary>
     private static SimulatedDisk Member(HistoryTraits traits, bool hasWrongDigest = false, Zxid matchedAt = default)
     {
         SimulatedDisk disk = new();

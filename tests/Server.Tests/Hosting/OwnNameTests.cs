@@ -39,7 +39,7 @@ public sealed class OwnNameTests : IDisposable
             Assert.Equal("imok", await answer.ReadToEndAsync(Cancellation));
         }
 
-        // The server only tries to bind this address. It sends nothing to it.
+        // The server only tries to bind this address and never sends to it.
         _resolve = static () => Task.FromResult<IPAddress[]>([IPAddress.Parse("192.0.2.1")]);
         await WaitForLogAsync("it resolves to 192.0.2.1, which is not an address of this machine");
         Assert.False(await ServesAsync(late));

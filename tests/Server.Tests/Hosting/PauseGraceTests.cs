@@ -23,7 +23,7 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(5_500, 2_000));
     }
 
-    /// <summary>All clients were heard from during the first grace period, so no tick was due for a while.</summary>
+    /// <summary>All clients sent data during the first grace period, so no tick was due for a while.</summary>
     [Fact]
     public void Second_pause_gets_its_own_grace_period()
     {
@@ -45,7 +45,7 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(15_500, 1_000));
     }
 
-    /// <summary>Such work was waiting for the disk. A busy server is not a paused one.</summary>
+    /// <summary>Such a tick was waiting for the disk, which means that the server was busy and not paused.</summary>
     [Fact]
     public void Tick_that_becomes_due_during_an_iteration_is_not_late()
     {

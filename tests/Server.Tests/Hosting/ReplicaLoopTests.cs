@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>What happens to clients when the machine pauses or the replica fails.</summary>
+/// <summary>Tests what happens to clients when the machine pauses or the replica fails.</summary>
 public sealed class ReplicaLoopTests
 {
     [Fact]

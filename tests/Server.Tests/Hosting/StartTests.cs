@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>How startup handles cancellation, unexpected files and unknown commands.</summary>
 public sealed class StartTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

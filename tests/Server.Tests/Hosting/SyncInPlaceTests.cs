@@ -9,7 +9,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>When the watchdog may replace a loop thread that fsyncs in place.</summary>
 public sealed class SyncInPlaceTests
 {
     /// <summary>Before the fsync, the outboxes still hold the entries, so a replacement thread would write them twice.</summary>

@@ -67,7 +67,6 @@ internal sealed class TestServer : IAsyncDisposable
     public bool ExpectsFault { get; set; }
 }
 
-/// <summary>Shorthands for common requests.</summary>
 internal static class RawRequests
 {
     public static Task<RawReply> CreateAsync(this RawClient client, string path, byte[] data, CreateMode mode = CreateMode.Persistent) =>

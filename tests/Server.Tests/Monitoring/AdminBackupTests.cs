@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>The HTTP side of the commands snapshot and restore.</summary>
 public sealed class AdminBackupTests : IDisposable
 {
     private const string Super = "digest super:pw";

@@ -7,7 +7,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>Who may run the AdminServer's protected commands, and HTTPS.</summary>
 public sealed class AdminSecurityTests : IDisposable
 {
     private const string Super = "digest super:open sesame";

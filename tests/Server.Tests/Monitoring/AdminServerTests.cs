@@ -11,7 +11,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>When the AdminServer opens, and what its commands and probes answer without credentials.</summary>
 public sealed class AdminServerTests : IDisposable
 {
     private const string Provider = "metricsProvider.className=org.apache.zookeeper.metrics.";

@@ -8,7 +8,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>Sends HTTP requests to a server under test.</summary>
 internal static class HttpProbe
 {
     private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
@@ -40,7 +39,7 @@ internal static class HttpProbe
         .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('\t'))
             .ToDictionary(static pair => pair[0], static pair => pair[1]);
 
-    /// <summary>Repeats a request until its reply has a status and contains a text.</summary>
+    /// <summary>Repeats a request until its reply has the given status and contains the given text.</summary>
     public static async Task AwaitReplyAsync(this ServerHost server, string path, HttpStatusCode status, string text)
     {
         HttpReply? last = null;

@@ -7,7 +7,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>The Prometheus endpoint of a standalone server.</summary>
 public sealed class PrometheusTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

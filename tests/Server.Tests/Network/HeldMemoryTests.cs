@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
-/// <summary>A connection releases the memory of processed data, even if the peer leaves a remainder pending forever.</summary>
+/// <summary>A connection releases the memory of processed data, even if the peer never completes its last frame.</summary>
 public sealed class HeldMemoryTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

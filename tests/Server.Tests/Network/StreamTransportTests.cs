@@ -7,7 +7,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
-/// <summary>The portable transport over real sockets.</summary>
 public sealed class StreamTransportTests : IAsyncDisposable
 {
     private readonly RecordedEvents _events = new();
@@ -47,7 +46,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
         Assert.Equal(0, connection.Unsent);
     }
 
-    /// <summary>The event loop does that when a limit no longer holds a connection back.</summary>
+    /// <summary>The event loop ends a read this way when it resumes a connection that a limit had paused.</summary>
     [Fact]
     public async Task Ending_a_pending_read_loses_no_data()
     {
@@ -94,7 +93,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
         Assert.Equal([1, 2, 3], received.ToArray());
     }
 
-    /// <summary>Overwrites the buffer afterwards, as the next reply would.</summary>
+    /// <summary>Sends the bytes and then overwrites the buffer, as the next reply would.</summary>
     private static void Send(ClientConnection connection, byte[] bytes)
     {
         using FrameBuffer output = new();

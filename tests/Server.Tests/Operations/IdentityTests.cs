@@ -6,7 +6,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Operations;
 
-/// <summary>Server settings for authentication and identities.</summary>
 public sealed class IdentityTests
 {
     private const string Subject = "CN=bob,O=Example";

@@ -180,7 +180,7 @@ public sealed class SaslTests
         return client.Next();
     }
 
-    /// <summary>The client's side, from RFC 2831, for a client that speaks UTF-8.</summary>
+    /// <summary>Computes the client's response as in RFC 2831, with UTF-8.</summary>
     private static byte[] Response(string nonce, string user, string password)
     {
         byte[] login = MD5.HashData(Encoding.Latin1.GetBytes($"{user}:zk-sasl-md5:{password}"));

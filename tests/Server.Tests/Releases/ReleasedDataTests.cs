@@ -241,7 +241,9 @@ public sealed partial class ReleasedDataTests
         }
     }
 
-    /// <summary>The only change to the data of an ensemble is that the znode /zookeeper gets an identity if it has none.</summary>
+    /// <summary>
+    /// Opening an ensemble's data may change only one thing: the znode /zookeeper gets an ensemble identity if it has none.
+    /// </summary>
     private static async Task AssertMigratedTreeAsync(IReadOnlyList<string> recorded, CoordinationClient client)
     {
         const string Unset = "/zookeeper data=\"\" ";

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Sessions end in batches, however many are due at one tick.</summary>
+/// <summary>Sessions expire in batches, even if many are due at the same tick.</summary>
 public sealed class ChoreTests
 {
     private const int Sessions = 8;

@@ -64,7 +64,7 @@ public sealed class LongTransactionTests
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/n", new byte[1_000_000], acl: list).Error);
         Assert.Equal(ErrorCode.Ok, client.Create("/n", acl: list).Error);
 
-        // The ACLs are also blamed when they leave too little space for another operation.
+        // The error is also InvalidAcl if the ACLs leave too little space for another operation.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/m", list), new MultiOperation(OpCode.SetData, "/n", new byte[1_000_000]));
         Assert.Equal([ErrorCode.Ok, ErrorCode.InvalidAcl], results.Select(static result => result.Error));
         EverybodyReadsTheLog();

@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Races between a decision and its commit while the disk is slow.</summary>
+/// <summary>Tests races between planning a transaction and committing it while the disk is slow.</summary>
 public sealed class OvertakenTests
 {
     private readonly ReplicaDriver _driver = new();

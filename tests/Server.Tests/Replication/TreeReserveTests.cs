@@ -4,7 +4,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>A full tree still takes small ephemeral znodes and containers, up to a reserve of which each session gets a share.</summary>
+/// <summary>A full tree still accepts small ephemerals and containers. They use a reserve, of which each session gets a share.</summary>
 public sealed class TreeReserveTests
 {
     private const int Limit = 100_000;

@@ -89,7 +89,7 @@ public sealed class AclMatrixTests
     }
 
     /// <summary>
-    /// A client without read permission gets no events, however it set its watch. Events for missed changes are not covered here.
+    /// A client without read permission gets no events, whichever way it set its watch. Events for missed changes are not covered here.
     /// </summary>
     [Theory]
     [MemberData(nameof(Names))]

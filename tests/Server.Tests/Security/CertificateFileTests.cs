@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Certificate files and distinguished names.</summary>
 public sealed class CertificateFileTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

@@ -141,7 +141,7 @@ public sealed class PeerTlsTests : IDisposable
             Assert.True(await _pair.ConnectsAsync(), _pair.Log.ToString());
         }
 
-        // The same issuer name with another key, and a sibling of the trusted issuer.
+        // One authority has the trusted issuer's name but another key. The other is a sibling of the trusted issuer.
         using TestAuthority sameName = _pair.Authority.Certify("CN=Issuer");
         Learner.Certificate = PeerPair.Issue(sameName, "zk1.test.invalid");
         Learner.Intermediates.Add(issuer.Root);
@@ -162,7 +162,9 @@ public sealed class PeerTlsTests : IDisposable
         await _pair.AssertRejectedAsync("is not trusted");
     }
 
-    /// <summary>Apache's guide has each member create one with keytool and import the others'.</summary>
+    /// <summary>
+    /// In Apache's guide, each member creates a self-signed certificate with keytool and imports those of the other members.
+    /// </summary>
     [Fact]
     public async Task Self_signed_member_certificates_work()
     {
@@ -255,7 +257,7 @@ public sealed class PeerTlsTests : IDisposable
         Assert.True(Assert.Single(CertificateFiles.Load(file)).HasPrivateKey);
     }
 
-    /// <summary>A mounted secret: each file is a link into <c>..data</c>, itself a link that an update replaces.</summary>
+    /// <summary>A mounted Kubernetes secret. Each file links into <c>..data</c>, which is a link that an update replaces.</summary>
     private sealed class SecretVolume : IDisposable
     {
         private readonly TempDirectory _directory = new();

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Elections between server 1 and server 2 over secured connections.</summary>
 public sealed class SecureElectionTests : IDisposable
 {
     private readonly PeerPair _pair = new PeerPair().WithTls().WithSasl();

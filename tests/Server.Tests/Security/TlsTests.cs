@@ -8,7 +8,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Which clients TLS admits, and with which identity.</summary>
 public sealed class TlsTests
 {
     [Theory]

@@ -54,7 +54,6 @@ internal sealed class TlsWorld : IAsyncDisposable
         }
     }
 
-    /// <summary>A client with a session.</summary>
     public async Task<RawClient> ConnectAsync(X509Certificate2? certificate, IPEndPoint? endpoint = null)
     {
         RawClient client = await DialAsync(certificate, endpoint);

@@ -19,7 +19,7 @@ public sealed class SlabIndexTests
         var model = new Dictionary<int, int>();
         for (int round = 0; round < 60_000; round++)
         {
-            // Growing, then shrinking to nothing, then growing again.
+            // The index grows, shrinks until it is empty, and grows again.
             int key = random.Next(20_000);
             bool adds = random.Next(100) < (round / 20_000) switch { 0 => 90, 1 => 5, _ => 70 };
             if (model.Remove(key, out int slot))

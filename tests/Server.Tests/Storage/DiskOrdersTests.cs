@@ -171,7 +171,7 @@ public sealed class DiskOrdersTests
             }
         }
 
-        // Never snapshots a state before the oldest snapshot. Its logs may have been purged, and no real server is in such a state.
+        // Never snapshots a state older than the oldest snapshot. Its logs may be purged, and no real server does so.
         private void WriteSnapshot(StorageEngine engine, List<Zxid> history)
         {
             int oldest = history.FindIndex(zxid => zxid >= Oldest());
@@ -224,7 +224,7 @@ public sealed class DiskOrdersTests
                 work.Add(batch, []);
         }
 
-        // Truncates at a zxid that does not exist, or at one that a snapshot precedes.
+        // Truncates at a zxid that does not exist, or at a zxid that is not older than the oldest snapshot.
         private void Truncate(DiskWork work, List<Zxid> history)
         {
             if (_random.Next(3) == 0)

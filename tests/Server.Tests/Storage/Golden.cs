@@ -38,7 +38,6 @@ internal static class Golden
 {
     public const string Directory = "/golden";
 
-    /// <summary>Where the recorded files are.</summary>
     public static string Source(string name) => Path.Combine(AppContext.BaseDirectory, "Storage", "Golden", name);
 
     public static SimulatedDisk Load(string name) => SimulatedDisk.From(Source(name), Directory);

@@ -42,7 +42,6 @@ internal sealed class GoldenStates
 
     public IReadOnlyDictionary<string, byte[]> Files { get; }
 
-    /// <summary>The last zxid.</summary>
     public long Last { get; }
 
     /// <summary>Opens a directory, rebuilds the tree and returns its last zxid. Fails the test if that state never existed.</summary>

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Storage;
 /// <summary>Reading history for a lagging member costs about as much as the member has missed, and leaves no file open.</summary>
 public sealed class HistoryCostTests
 {
-    // A little more than half of the reader's buffer, so that most records end outside it.
+    // The size is slightly more than half of the reader's buffer, so that most records cross the end of the buffer.
     private const int ValueSize = 35_000;
     private const int Count = 240;
     private const long LogBytes = (long)Count * ValueSize;

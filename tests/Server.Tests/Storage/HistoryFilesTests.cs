@@ -33,7 +33,7 @@ public sealed class HistoryFilesTests
     {
         using StorageEngine engine = Reopened(Logged([.. Epoch(2, 9), .. Epoch(5, 9)], rollEvery: 4));
 
-        // The only trusted epoch boundary in the files is the one at which this process began to write.
+        // The only epoch boundary that the engine trusts is the one at which this process began to write.
         engine.AppendAndFlush(Batch(Epoch(7, 5)));
         var last = Zxid.Create(7, 5);
         Assert.Equal(Zxid.Create(5, 9), engine.LocateHistory(Zxid.Create(5, 40), last));
@@ -172,7 +172,7 @@ public sealed class HistoryFilesTests
         Assert.Equal(new Zxid(150), engine.LocateHistory(new Zxid(150), new Zxid(200)));
     }
 
-    /// <summary>Ten logs of a hundred bytes, of which the snapshots need the last three.</summary>
+    /// <summary>There are ten logs of 100 bytes each, and the snapshots need the last three.</summary>
     [Theory]
     [InlineData(299, 1000, 7)]
     [InlineData(300, 1000, 6)]

@@ -16,7 +16,7 @@ public sealed class InheritedFilesTests
         disk.Delete(Golden.File("snapshot.25"));
         Assert.Equal((0x25L, 0x3bL), Start(whole));
 
-        // Bytes 8 to 15 are version numbers, which nothing depends on. A changed copy offset can leave the content intact.
+        // Bytes 8 to 15 are version numbers that the reader does not depend on. A changed copy offset can leave the content intact.
         for (int i = 0; i < whole.Length; i += i < 30 ? 1 : 37)
         {
             Assert.Equal((0xfL, 0x3bL), Start(whole[..i]));

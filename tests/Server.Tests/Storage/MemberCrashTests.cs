@@ -103,7 +103,7 @@ public sealed class MemberCrashTests
     [Fact]
     public void Member_start_removes_the_files_before_a_gap_in_the_history()
     {
-        // As Apache leaves it: logs up to 33, a snapshot of 77 from the leader, and a log after that.
+        // These are the files that Apache leaves: logs up to zxid 33, the leader's snapshot at 77, and a log after that.
         SimulatedDisk disk = Member(5);
         using (StorageEngine other = StorageEngine.Open(disk, Options))
         {
@@ -163,7 +163,8 @@ public sealed class MemberCrashTests
     private static byte[] New(long zxid) => Entries.Error(zxid);
 
     /// <summary>
-    /// Has logs that start at 1, 9, 17 and 25 and end at 33, and the given number of the snapshots 0, 6, 14, 22 and 28, oldest first.
+    /// Creates a disk with logs that start at 1, 9, 17 and 25 and end at 33. Of the snapshots 0, 6, 14, 22 and 28, it has the given number,
+    /// oldest first.
     /// </summary>
     private static SimulatedDisk Member(int snapshots)
     {

@@ -7,7 +7,6 @@ internal sealed class MutantDisk(IReadOnlyDictionary<string, byte[]> files) : ID
 {
     private readonly Dictionary<string, byte[]> _files = new(files, DiskPaths.Comparer);
 
-    /// <summary>The files by path.</summary>
     public IReadOnlyDictionary<string, byte[]> Files => _files;
 
     public IDiskFile Open(string path, DiskOpenMode mode)

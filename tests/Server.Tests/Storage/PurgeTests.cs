@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Purging of old snapshots and logs, including a directory that has never been purged.</summary>
 public sealed class PurgeTests : IDisposable
 {
     private const int Old = 100;
@@ -50,7 +49,7 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal(AtOnce, gone.Count);
     }
 
-    /// <summary>Writes may be refused, so no new log will start after the one that the snapshot has made obsolete.</summary>
+    /// <summary>A full disk may block writes, so the purge cannot wait for a new log to start before it deletes the obsolete log.</summary>
     [Fact]
     public void PurgeToNewest_keeps_only_what_a_start_needs_and_is_safe_at_any_power_loss()
     {
@@ -91,7 +90,7 @@ public sealed class PurgeTests : IDisposable
         disk.Put(newest, bytes);
         Assert.Equal(["snapshot.0", "log.1"], engine.PurgeToNewest().Select(Path.GetFileName));
 
-        // A repeated purge must not reread the snapshots. A new snapshot could free the log after the intact one.
+        // A repeated purge must not reread the snapshots. A new snapshot could still free the log that follows the intact snapshot.
         Assert.Empty(engine.PurgeToNewest(isHurried: static () => throw new InvalidOperationException("A snapshot is read again.")));
         Assert.InRange(engine.BytesNeeded() - engine.SnapshotBytes(), 10 * Entries.Session(11).Length, engine.LogBytes());
     }
@@ -105,7 +104,7 @@ public sealed class PurgeTests : IDisposable
 
     private static StorageOptions Simulated(int keep = 3) => new() { DataDirectory = "/data", PreAllocSizeKiB = 64, SnapRetainCount = keep };
 
-    /// <summary>Has snapshots at 0, 10 and 20, a log before each of the last two, and no open log.</summary>
+    /// <summary>Opens an engine with snapshots at 0, 10 and 20, a log before each of the last two, and no open log.</summary>
     private static StorageEngine OpenWithThreeSnapshots(SimulatedDisk disk, int keep = 3)
     {
         StorageEngine engine = StorageEngine.Open(disk, Simulated(keep));

@@ -27,7 +27,7 @@ public sealed class ContentBlocksTests
         int rounds = largest > 10_000 ? 4_000 : 40_000;
         for (int round = 0; round < rounds; round++)
         {
-            // The rounds first mostly add, then replace, then remove.
+            // The first third of the rounds mostly adds values, the second replaces them, and the last removes them.
             int add = (round * 3 / rounds) switch { 0 => 70, 1 => 20, _ => 5 };
             int kind = random.Next(100);
             if (kind < add || slots.Count < 2)
@@ -92,7 +92,7 @@ public sealed class ContentBlocksTests
         if (random.Next(20) == 0)
             return null;
 
-        // Most values are small, whatever the largest is.
+        // Most values are small, regardless of the maximum size.
         var data = new byte[random.Next(4) == 0 ? random.Next(largest) : random.Next(200)];
         random.NextBytes(data);
         return data;

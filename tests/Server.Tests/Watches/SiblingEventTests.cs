@@ -3,7 +3,6 @@ using Coordination.Server.Operations;
 
 namespace Coordination.Server.Tests.Watches;
 
-/// <summary>Which delete events carry a listing of the parent.</summary>
 public sealed class SiblingEventTests
 {
     private const string OptInPath = "/zookeeper/coordination/sibling-events";

@@ -70,7 +70,7 @@ public sealed class WatchTableModelTests
     [Fact]
     public void Cost_per_watch_stays_constant_with_many_watchers_or_many_paths()
     {
-        // Quadratic work would need minutes.
+        // With this many watchers, a quadratic algorithm would take minutes.
         Listener[] crowd = [.. Enumerable.Range(0, 200_000).Select(static _ => new Listener())];
         foreach (Listener listener in crowd)
             _table.AddData(listener, "/a");

@@ -4,7 +4,6 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How a server replies to election notifications in each of its states.</summary>
 public sealed class AnswerTests
 {
     [Theory]
@@ -99,7 +98,9 @@ public sealed class AnswerTests
         Assert.Equal(7, Assert.Single(election.Outbox).Notification.Round);
     }
 
-    /// <summary>Server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.</summary>
+    /// <summary>
+    /// Creates the finished election of server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.
+    /// </summary>
     private static LeaderElection Settled(PeerState state)
     {
         LeaderElection election = Begun(1);

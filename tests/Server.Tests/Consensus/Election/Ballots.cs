@@ -3,7 +3,6 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>Factories for configurations, votes, notifications and elections.</summary>
 internal static class Ballots
 {
     public static QuorumConfiguration Majority(int voters, int observers = 0, long version = 0) => Configuration(

@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>Election invariants, checked over random schedules.</summary>
 public sealed class ElectionPropertyTests
 {
     private static readonly int Seeds = ProofScale.Of(40, 400, 5000);

@@ -33,7 +33,6 @@ internal sealed class ElectionWorld
 
     public long Now { get; private set; }
 
-    /// <summary>How many of 1,000 messages are lost.</summary>
     public int LostPerMille { get; set; }
 
     public int RepeatedPerMille { get; set; }

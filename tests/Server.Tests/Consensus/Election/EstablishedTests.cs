@@ -4,7 +4,6 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How a looking server joins a leader that other servers have already elected.</summary>
 public sealed class EstablishedTests
 {
     [Fact]
@@ -93,7 +92,7 @@ public sealed class EstablishedTests
         election.Receive(1, Says(PeerState.Following, Vote(2)), 0);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
 
-        // After a restart, its former followers may still report it as their leader.
+        // After a server restarts, its former followers may still report it as their leader.
         election = Begun(2, Majority(3));
         election.Receive(1, Says(PeerState.Following, Vote(2, round: 7)), 0);
         election.Receive(3, Says(PeerState.Following, Vote(2, round: 7)), 0);

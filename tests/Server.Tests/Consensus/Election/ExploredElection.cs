@@ -52,7 +52,6 @@ internal sealed class ExploredElection
         return text.Append(_departures).Append(_restarts).ToString();
     }
 
-    /// <summary>The actions that are possible in the current state.</summary>
     public IEnumerable<int> Actions()
     {
         for (int action = 0; action < Deliveries; action++)

@@ -4,7 +4,6 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How a looking server handles the votes of other looking servers.</summary>
 public sealed class LookingTests
 {
     private static readonly Zxid Untrusted = Coordination.Server.Consensus.Election.Vote.Untrusted;
@@ -235,7 +234,7 @@ public sealed class LookingTests
         election.Receive(3, Says(PeerState.Following, Vote(2)), 0);
         Assert.Null(election.Outcome);
 
-        // No server announces a leader that is elected later, so this one must keep asking.
+        // Other servers do not announce a leader that they elect later, so this server must keep sending notifications.
         for (long now = 0; now < 600_000; now = election.NextTickAt)
         {
             election.Tick(now);

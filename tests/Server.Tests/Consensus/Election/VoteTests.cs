@@ -4,7 +4,6 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How votes are ordered and matched.</summary>
 public sealed class VoteTests
 {
     [Theory]

@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Consensus.World;
 /// Explores the states of a simulation breadth first. A simulation cannot be copied, so each state is replayed from the start.
 /// </summary>
 /// <param name="begin">Creates the initial state, which must be the same every time.</param>
-/// <param name="detours">How many times a path may take an ordinary choice other than the first.</param>
+/// <param name="detours">How many times a path may deviate from the default order of deliveries and disk operations.</param>
 internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 {
     // The detours that remained when each state was reached. A state is expanded again if it is reached with more.
@@ -26,7 +26,6 @@ internal sealed class Exploration(Func<ExploredCore> begin, int detours)
     /// <summary>The packet types that were sent.</summary>
     public IReadOnlyCollection<string> Probes => _probes;
 
-    /// <summary>Explores until <paramref name="limit"/> states are known or none remain.</summary>
     public void Run(int limit)
     {
         for (int first = 0; first < _steps.Count; Depth++)

@@ -35,8 +35,8 @@ internal sealed class ExploredCore
     public SmallWorld World { get; }
 
     /// <summary>
-    /// How many of the <see cref="Choices"/> are ordinary deliveries and disk operations. Taking any of these but the first costs a detour.
-    /// The remaining choices are free at any time.
+    /// How many of the <see cref="Choices"/> are deliveries and disk operations. Taking any of these except the first uses one of the
+    /// path's limited detours. The other choices use none.
     /// </summary>
     public int Ordinary { get; private set; }
 

@@ -3,8 +3,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Tests.Consensus.World;
 
 /// <summary>
-/// A <see cref="SmallWorld"/> with faults that send no error: links and ports that drop packets, and slow disks. A tick lasts a minute, so
-/// no recovery within seconds can come from <c>initLimit</c> or <c>syncLimit</c>.
+/// A <see cref="SmallWorld"/> with silent faults: links and ports that drop packets, and slow disks. A tick lasts a minute, so a recovery
+/// within seconds cannot be caused by <c>initLimit</c> or <c>syncLimit</c>.
 /// </summary>
 internal sealed class FaultyWorld
 {
@@ -42,7 +42,6 @@ internal sealed class FaultyWorld
         return this;
     }
 
-    /// <summary>Commits an entry through the leader.</summary>
     public void Commit(long number)
     {
         WorldPeer leader = World.Leader!;
@@ -64,7 +63,7 @@ internal sealed class FaultyWorld
             Silence(sid, other.Sid);
     }
 
-    /// <summary>Leaves only the links between one server and each of the others.</summary>
+    /// <summary>Drops all packets except those between the hub and another server.</summary>
     public void KeepOnlyLinksOf(long hub)
     {
         foreach (WorldPeer left in World.Peers.Where(peer => peer.Sid != hub))
@@ -101,7 +100,7 @@ internal sealed class FaultyWorld
         return true;
     }
 
-    /// <summary>How often a server has traced a fact of one kind.</summary>
+    /// <summary>The number of trace events of one kind that a server has logged.</summary>
     public int Count(long sid, PeerTraceKind kind) => this[sid].Trace.Count(line => line.Contains($" {kind} ", StringComparison.Ordinal));
 
     private void Step()
@@ -115,7 +114,7 @@ internal sealed class FaultyWorld
                 peer.Turn(core => core.LeaderUnreachable(to));
         }
 
-        // Only disk work has a server as its target.
+        // A choice whose delegate target is a server is a disk operation.
         List<Action> choices = World.Choices().FindAll(choice => choice.Target is not WorldPeer peer || IsDiskDone(peer.Sid));
         if (choices.Count == 0)
         {

@@ -31,12 +31,10 @@ internal sealed class PeerDisk
 
     public bool HasWork => _queue.Count > 0;
 
-    /// <summary>The number of pending operations.</summary>
     public int Waiting => _queue.Count;
 
     public bool Contains(Zxid zxid) => IndexOf(zxid) >= 0;
 
-    /// <summary>The index of an entry in the history, or -1.</summary>
     public int IndexOf(Zxid zxid)
     {
         int low = 0;

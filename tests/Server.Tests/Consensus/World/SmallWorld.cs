@@ -31,7 +31,6 @@ internal sealed class SmallWorld
 
     public Random Chance { get; }
 
-    /// <summary>Whether servers record a text trace.</summary>
     public bool IsTraced { get; init; } = true;
 
     public Func<ZabOptions, ZabOptions> Options { get; }
@@ -173,7 +172,6 @@ internal sealed class SmallWorld
         }
     }
 
-    /// <summary>Runs steps until the condition holds.</summary>
     public void Until(Func<bool> condition, string what, int steps = 20_000)
     {
         for (int i = 0; i < steps; i++)

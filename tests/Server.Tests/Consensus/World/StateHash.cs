@@ -24,7 +24,7 @@ internal sealed class StateHash
         typeof(LeaderElection), typeof(Random),
     ];
 
-    // Link IDs, election rounds and diagnostics.
+    // The fields that hold link IDs, election rounds and diagnostics.
     private static readonly HashSet<string> IgnoredFields =
     [
         "<Id>k__BackingField", "<Round>k__BackingField", "<Trace>k__BackingField", "<Probes>k__BackingField",
@@ -33,10 +33,8 @@ internal sealed class StateHash
     private readonly Dictionary<object, int> _seen = new(ReferenceEqualityComparer.Instance);
     private ulong _hash = 0xCBF29CE484222325;
 
-    /// <summary>The hash of everything added so far.</summary>
     public ulong Value => _hash;
 
-    /// <summary>Adds an object and everything reachable from it.</summary>
     public void Add(object? value)
     {
         switch (value)

@@ -6,7 +6,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Which other configurations must also agree, besides the member list that a server starts with.</summary>
+/// <summary>Tests which other configurations must also have a quorum, besides the member list that a server starts with.</summary>
 public sealed class ConfigurationFilesTests
 {
     private const string Three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";

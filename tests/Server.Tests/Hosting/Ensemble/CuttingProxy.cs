@@ -95,7 +95,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
             }
             catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
             {
-                // The other direction ended.
+                // The opposite direction of the connection has closed.
             }
         }
     }

@@ -164,7 +164,7 @@ public sealed class EnsembleTests
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
         {
-            // A connect that completes late reports the server's reset itself.
+            // If the server resets the connection before the connect completes, the connect throws.
             return;
         }
 

@@ -25,7 +25,6 @@ internal sealed class MemoryStore : ILogStore, IMemberStore
 
     public int Current { get; private set; }
 
-    /// <summary>The number of installed snapshots.</summary>
     public int Installed { get; private set; }
 
     /// <summary>How many times the log was read for a learner.</summary>

@@ -90,7 +90,7 @@ public sealed class QuietFollowerTests
         return (await leader.ConnectAsync(), ensemble.Members.Find(member => member != leader)!);
     }
 
-    /// <summary>Follows the system clock until it is stopped, and then advances only manually.</summary>
+    /// <summary>A clock that follows the system clock until it is stopped, and then advances only manually.</summary>
     private sealed class StandingTime : TimeProvider
     {
         private long _stoppedAt;

@@ -48,7 +48,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
     public TransportKind Transport { get; init; } = TransportDefault.Kind;
 
-    /// <summary>With the default clock, no session expires and no member times another one out.</summary>
+    /// <summary>The members' clock. By default it is frozen, so no session expires and no member times out.</summary>
     public TimeProvider Time { get; init; } = new FakeTimeProvider();
 
     public bool IsTimeGiven => Time is FakeTimeProvider;

@@ -21,7 +21,7 @@ namespace Coordination.Server.Tests.Hosting.Ensemble;
 /// <summary>One member: a real loop, real sockets, and a disk in memory.</summary>
 internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore store) : IAsyncDisposable
 {
-    /// <summary>In milliseconds. It is long because a raw client sends no pings.</summary>
+    /// <summary>The session timeout in milliseconds. It is long because a raw client sends no pings.</summary>
     public const int SessionTimeout = 60_000;
 
     private readonly FakeLoggerProvider _logger = new();

@@ -60,7 +60,7 @@ public sealed class DumpTests
         const int Askers = 50;
         using TrafficDriver server = new(new TrafficLimits());
 
-        // Enough connections that no response fits into one slice.
+        // Open enough connections that no response fits into one slice.
         for (int i = 0; i < 2_000; i++)
             server.Dial();
         List<ScriptedConnection> newcomers = [];
@@ -76,7 +76,7 @@ public sealed class DumpTests
             askers.Add(asker);
         }
 
-        // Each listing contains the connections that existed when it was created, which identifies it.
+        // A listing contains the connections that existed when it was created, so their number identifies the listing.
         HashSet<int> lists = [];
         foreach (ScriptedConnection asker in askers)
         {

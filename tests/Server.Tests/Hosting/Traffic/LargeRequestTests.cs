@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>Large reads and writes take turns, stay within their memory, and do not delay small requests.</summary>
+/// <summary>Large reads and writes are served in rotation, stay within their memory budget, and do not delay small requests.</summary>
 public sealed class LargeRequestTests
 {
     private const int Large = 600_000;

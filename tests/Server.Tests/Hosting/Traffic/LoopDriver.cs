@@ -54,7 +54,6 @@ internal sealed class LoopDriver : IDisposable
 
     public ReplicaLoop Loop { get; }
 
-    /// <summary>An encoded ping frame.</summary>
     public static byte[] Ping()
     {
         using FrameBuffer ping = new();

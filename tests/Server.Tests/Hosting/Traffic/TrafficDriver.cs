@@ -94,7 +94,6 @@ internal sealed class TrafficDriver : IDisposable
         return connection;
     }
 
-    /// <summary>An encoded request for a new session.</summary>
     public static byte[] Handshake(int timeout)
     {
         using FrameBuffer bytes = new();

@@ -128,7 +128,7 @@ public sealed class TurnOutputTests
         Assert.All(watchers.Where(static watcher => !watcher.IsClosed), static watcher => Assert.InRange(watcher.Unsent, Changes * Event, 2 * Changes * Event));
     }
 
-    /// <summary>The client pipelines more response bytes than one connection may have queued, and reads all of them.</summary>
+    /// <summary>The client requests more response bytes than the server queues for one connection, and reads all of them.</summary>
     [Fact]
     public void Reading_client_is_not_disconnected_for_large_reads_queued_after_its_writes()
     {
@@ -180,7 +180,7 @@ public sealed class TurnOutputTests
         Assert.InRange(client.SentBytes, 100L * Data, 101L * Data);
     }
 
-    /// <summary>Runs until nothing waits, and says what the turn that made most has made for clients.</summary>
+    /// <summary>Runs iterations until no work remains, and returns the most client output that one iteration produced.</summary>
     private static long MostInATurn(TrafficDriver server)
     {
         long most = 0;

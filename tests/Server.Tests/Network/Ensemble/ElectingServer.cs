@@ -18,7 +18,7 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
     private Task _loop = Task.CompletedTask;
     private TaskCompletionSource<ElectionOutcome> _outcome = NewOutcome();
 
-    /// <summary>Owned by the loop, so the previous election's outcome cannot complete the next election's task.</summary>
+    /// <summary>Only the loop accesses this field, so the previous election's outcome cannot complete the next election's task.</summary>
     private TaskCompletionSource<ElectionOutcome>? _running;
 
     public ElectingServer(long id, ElectionTransportOptions? options = null)
@@ -39,7 +39,6 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
 
     public LeaderElection Election => _election!;
 
-    /// <summary>The outcome of the current election.</summary>
     public Task<ElectionOutcome> Outcome => _outcome.Task;
 
     public Task ListenAsync(int port = 0) => ListenAsync(new IPEndPoint(IPAddress.Loopback, port));

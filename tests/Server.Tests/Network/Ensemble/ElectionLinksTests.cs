@@ -4,7 +4,6 @@ using static Coordination.Server.Network.Ensemble.ElectionLinkActionKind;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Which election connections server 5 opens and keeps.</summary>
 public sealed class ElectionLinksTests
 {
     private static readonly HostPort Somewhere = new("10.0.0.1", 3888);

@@ -10,7 +10,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Elections over loopback, and invalid input on the election port.</summary>
 public sealed class ElectionTransportTests
 {
     [Theory]

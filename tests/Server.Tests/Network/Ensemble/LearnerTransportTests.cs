@@ -11,7 +11,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Accepting on the ports for other members, and dialing the leader.</summary>
 public sealed class LearnerTransportTests : IAsyncDisposable
 {
     private static readonly IPEndPoint AnyPort = new(IPAddress.Loopback, 0);
@@ -95,7 +94,9 @@ public sealed class LearnerTransportTests : IAsyncDisposable
         }
     }
 
-    /// <summary>An elected Apache server opens its port 200 ms after a Coordination server knows the result, and is tried for 400 ms.</summary>
+    /// <summary>
+    /// A newly elected Apache leader opens its port 200 ms after a Coordination server knows the result. Followers retry for 400 ms.
+    /// </summary>
     [Fact]
     public async Task Connecting_to_a_leader_that_is_not_listening_yet_is_retried_as_long_as_in_Apache()
     {

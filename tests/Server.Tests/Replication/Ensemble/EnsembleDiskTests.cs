@@ -81,7 +81,7 @@ public sealed class EnsembleDiskTests
             Assert.Equal(ErrorCode.Ok, client.Exists("/a").Error);
             Assert.Equal(end, world.Leader.Replica!.Ensemble!.History.Last);
 
-            // The probe with which a lock holder confirms its session must still go through the quorum.
+            // A lock holder's request to confirm its session must still reach a quorum.
             Assert.Equal(ErrorCode.BadVersion, Assert.Single(client.MultiResults(new MultiOperation(OpCode.Check, "/", Version: -2))).Error);
             Assert.NotEqual(end, world.Leader.Replica!.Ensemble!.History.Last);
             TestClient passing = member.Connect();

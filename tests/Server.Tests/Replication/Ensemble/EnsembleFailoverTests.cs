@@ -189,7 +189,7 @@ public sealed class EnsembleFailoverTests
         world.Until(() => others.Count(static member => member.IsLeading) == 1 && !deposed.IsLeading && !deposed.IsDiskBusy, "another leads");
         Assert.Contains(deposed.Log, entry => entry.Zxid > others[0].Log[^1].Zxid || entry.Zxid.Epoch < others[0].Replica!.Status.Epoch);
 
-        // After the restart its tree contains the whole log, including the lost write, so it must not serve until that is truncated.
+        // After the restart, the old leader's tree contains the lost write. It must not serve until that write is truncated.
         world.Crash(deposed);
         TestClient survivor = others.Single(static member => member.IsLeading).Connect();
         survivor.Made("/new");

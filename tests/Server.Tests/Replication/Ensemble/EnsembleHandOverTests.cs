@@ -65,7 +65,7 @@ public sealed class EnsembleHandOverTests
     }
 
     /// <summary>
-    /// The client reconnects to the successor. The leader has not answered the revalidation, because its own disk lacks its proposals.
+    /// The client reconnects to the successor. The leader has not answered the revalidation, because its proposals are not on its disk yet.
     /// </summary>
     [Fact]
     public void Session_resumed_during_a_transfer_does_not_wait_for_another_sessions_write()

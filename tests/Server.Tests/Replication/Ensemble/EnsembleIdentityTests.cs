@@ -5,7 +5,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>No client can erase the identity in <c>/zookeeper</c>, and a leader recovers one that was erased earlier.</summary>
+/// <summary>No client can erase the ensemble identity in <c>/zookeeper</c>, and a leader restores one that was erased earlier.</summary>
 public sealed class EnsembleIdentityTests
 {
     private const string Path = "/zookeeper";
@@ -40,7 +40,10 @@ public sealed class EnsembleIdentityTests
         Assert.Equal(ErrorCode.BadArguments, new ReplicaDriver(options, restored).Connect().SetData(Path, [1]).Error);
     }
 
-    /// <summary>Release 0.1.1 and the clients read only version 1 as an identity, so a later version is neither foreign nor a restore.</summary>
+    /// <summary>
+    /// Release 0.1.1 and the clients treat only version 1 of the znode as an identity, so they do not mistake a later version for a foreign
+    /// or restored ensemble.
+    /// </summary>
     [Theory]
     [InlineData(Old, $"ensemble={Old}", "x")]
     [InlineData(Old, $"ensemble={Old}", "x", "")]

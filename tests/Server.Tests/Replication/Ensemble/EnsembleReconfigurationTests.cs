@@ -6,7 +6,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Adding, removing and changing the role of members while clients are connected.</summary>
 public sealed class EnsembleReconfigurationTests
 {
     private const string ConfigPath = "/zookeeper/config";

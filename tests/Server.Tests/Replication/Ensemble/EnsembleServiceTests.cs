@@ -3,7 +3,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Client requests on a leader and its followers, without faults.</summary>
 public sealed class EnsembleServiceTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5, 6, 7, 8];

@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>A member without a quorum does not use up a new client's session timeout.</summary>
+/// <summary>A member without a quorum closes a new connection quickly, so that the client does not use up its timeout there.</summary>
 public sealed class LeaderlessHandshakeTests
 {
     [Fact]

@@ -87,8 +87,7 @@ public sealed class LocalSessionTests
         Assert.Equal(ErrorCode.EphemeralOnLocalSession, client.Create("/e", mode: CreateMode.Ephemeral).Error);
         Assert.Equal(ErrorCode.EphemeralOnLocalSession, client.Create2("/e", mode: CreateMode.EphemeralSequential).Error);
 
-        // An Apache leader cannot tell a learner's local session from an expired one, and inside a multi the leader's error reaches the
-        // client.
+        // An Apache leader cannot tell a learner's local session from an expired one. For a multi, the client gets the leader's error.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/p", CreateMode.Persistent), Create("/e", CreateMode.Ephemeral));
         Assert.Equal(
             [ErrorCode.Ok, atLeader ? ErrorCode.EphemeralOnLocalSession : ErrorCode.SessionExpired], results.Select(static result => result.Error));

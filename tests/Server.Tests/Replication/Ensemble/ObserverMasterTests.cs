@@ -199,7 +199,7 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// An Apache server's client had too many identities. That server waits for a transaction under either kind of leader.
+    /// The client of an Apache server had too many identities. That server waits for a transaction, whichever product its leader runs.
     /// </summary>
     [Theory]
     [InlineData(LearnerInfo.OwnVersion, ErrorCode.AuthFailed)]

@@ -81,7 +81,7 @@ public sealed class ReadOnlyModeTests
             Assert.Equal((CloseReason.NotServing, 0), (refused.Closed, refused.Waiting));
         }
 
-        // A wrong password is reported as an expiry. So is an unknown session whose client reports a zxid that this member has applied.
+        // The server reports an expiry for a wrong password, and for an unknown session whose client's last zxid it has applied.
         ConnectRequest[] hopeless =
         [
             new(0, 0, 10_000, unheard.SessionId, new byte[16], true),

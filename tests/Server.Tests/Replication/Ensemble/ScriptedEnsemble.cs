@@ -8,8 +8,8 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// Drives the simulator from a test: the test is the only client and causes every fault, and the simulator checks its consensus and storage
-/// rules after each step. Links and disks take microseconds, so <see cref="Drain"/> lets almost no time pass.
+/// Drives the simulator from a test. The test is the only client and causes every fault, and the simulator checks its consensus and storage
+/// invariants after each step. Links and disks take microseconds, so <see cref="Drain"/> advances the clock very little.
 /// </summary>
 internal sealed class ScriptedEnsemble
 {

@@ -95,7 +95,7 @@ internal sealed class ScriptedMember : IClientHost
         _clients.Clear();
     }
 
-    /// <summary>Passes queued frames to the replica, as far as it reads them.</summary>
+    /// <summary>Passes queued frames to the replica until it stops reading.</summary>
     public void DeliverFrames()
     {
         while (_clients.Find(IsReadable) is ({ } link, { } frames))
