@@ -13,7 +13,7 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The live state that commands and the status snapshot read. Whatever comes from the replica is valid only on the event loop.</summary>
+/// <summary>The live state that commands and the status snapshot read. Values from the replica are valid only on the event loop.</summary>
 internal sealed class CommandContext(
     Replica replica, StorageEngine storage, CoordinationServerOptions options, ServerMetrics metrics, MonotonicClock clock, TraceMask mask)
 {
@@ -52,11 +52,11 @@ internal sealed class CommandContext(
     /// <inheritdoc cref="Replica.HoldRemaining"/>
     public TimeSpan? HoldRemaining => replica.HoldRemaining;
 
-    /// <summary>The sessions that only this member knows, or null if local sessions are off.</summary>
+    /// <summary>The local sessions of this member, or null if local sessions are off.</summary>
     public IReadOnlyCollection<Session>? LocalSessions =>
         replica.Ensemble is not null && options.Ensemble.LocalSessions ? replica.LocalSessions : null;
 
-    /// <summary>Null for a standalone server.</summary>
+    /// <summary>The consensus peer, or null for a standalone server.</summary>
     public ZabPeer? Ensemble => replica.Ensemble;
 
     /// <summary>Apache's name for the server's role.</summary>
@@ -75,7 +75,7 @@ internal sealed class CommandContext(
     /// <summary>The TLS client port. Null if there is none, and before the server listens.</summary>
     public IPEndPoint? SecureEndpoint { get; set; }
 
-    /// <summary>The clients' TLS handshakes, or null without TLS.</summary>
+    /// <summary>The slots for clients' TLS handshakes, or null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; set; }
 
     /// <summary>The certificates of each kind of port, or null where TLS is off.</summary>
@@ -94,14 +94,17 @@ internal sealed class CommandContext(
 
     public string LogDirectory => $"{Path.GetFullPath(options.DataLogDirectory ?? options.DataDirectory)}/{DataFileName.FormatDirectory}";
 
-    /// <summary>Lists the directories, so it must not run on the event loop. As in Apache, a shared directory counts for both.</summary>
+    /// <summary>
+    /// Measures the data and log directories. It does I/O, so it must not run on the event loop. As in Apache, a shared directory counts
+    /// for both.
+    /// </summary>
     public (long Data, long Log) MeasureDirectories()
     {
         (long snapshots, long logs) = (storage.SnapshotBytes(), storage.LogBytes());
         return SnapshotDirectory == LogDirectory ? (snapshots + logs, snapshots + logs) : (snapshots, logs);
     }
 
-    /// <summary>Runs <c>srst</c>.</summary>
+    /// <summary>Resets the statistics, for the command <c>srst</c>.</summary>
     public void ResetStatistics()
     {
         Statistics.Reset();

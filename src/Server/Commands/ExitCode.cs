@@ -27,7 +27,6 @@ internal static class ExitCode
     /// <summary>The disk failed while serving or starting.</summary>
     public const int DiskFailed = 10;
 
-    /// <summary>Returns the exit code for an exception.</summary>
     public static int Of(Exception reason) => reason switch
     {
         ServerConfigurationException => Configuration,
@@ -41,7 +40,7 @@ internal static class ExitCode
         _ => Unexpected,
     };
 
-    // Compares the name, because a process that has run out of file descriptors cannot load the assembly of the type.
+    // Compares the type's name, because a process that has run out of file descriptors cannot load the type's assembly.
     private static bool IsAddressInUse(Exception reason) =>
         reason.GetType().FullName == "Microsoft.AspNetCore.Connections.AddressInUseException";
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace Coordination.Server.Commands;
 
-/// <summary>The arguments of an offline command.</summary>
 internal sealed record OfflineRequest
 {
     /// <summary>A data directory (with or without <c>version-2</c>), or one log or snapshot file.</summary>
@@ -14,10 +13,8 @@ internal sealed record OfflineRequest
     /// <summary>One JSON object per line instead of text.</summary>
     public bool AsJson { get; init; }
 
-    /// <summary>Receives the result.</summary>
     public required TextWriter Output { get; init; }
 
-    /// <summary>Receives error messages.</summary>
     public required TextWriter Errors { get; init; }
 }
 
@@ -26,7 +23,6 @@ internal sealed record OfflineRequest
 /// <param name="Run">Runs the command and returns an <see cref="ExitCode"/>.</param>
 internal sealed record OfflineCommand(string Name, string Description, Func<OfflineRequest, int> Run);
 
-/// <summary>The offline commands, all with the same arguments.</summary>
 internal static class OfflineCommands
 {
     /// <summary>The command names. They are separate from <see cref="Table"/> so that a normal start does not build the table.</summary>
@@ -42,7 +38,6 @@ internal static class OfflineCommands
             + "or znode.", DumpCommand.Run),
     ];
 
-    /// <summary>Creates the parser definitions of the commands.</summary>
     public static IEnumerable<Command> All() => Table.Select(Describe);
 
     private static Command Describe(OfflineCommand offline)

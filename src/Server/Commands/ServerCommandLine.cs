@@ -24,7 +24,7 @@ internal static class ServerCommandLine
     /// <summary>Runs the command and returns an <see cref="ExitCode"/>.</summary>
     public static Task<int> RunAsync(string[] arguments)
     {
-        // Definitions bypass the parser, which would read -Dname=value as an option named -Dname.
+        // -Dname=value arguments bypass the parser, which would read them as options named -Dname.
         string[] definitions = Array.FindAll(arguments, IsDefinition);
         string[] others = Array.FindAll(arguments, static argument => !IsDefinition(argument));
         return IsPlain(others) ? StandaloneProgram.RunAsync(others is [var file] ? file : null, definitions) : ParseAsync(others, definitions);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Commands;
 
-/// <summary>What a server in the foreground starts from.</summary>
+/// <summary>The arguments of a server that runs in the foreground.</summary>
 /// <param name="File">The configuration file, if one is given.</param>
 /// <param name="Definitions">Arguments of the form <c>-Dname=value</c>.</param>
 /// <param name="Listening">Called once the server's ports are open.</param>
@@ -19,10 +19,7 @@ internal sealed record ServeRequest(
 /// <summary>The server executable. It reads its configuration, serves in the foreground and exits with an <see cref="ExitCode"/>.</summary>
 internal static class StandaloneProgram
 {
-    /// <summary>Runs until a signal or a failure.</summary>
-    /// <param name="file">The configuration file, if one is given.</param>
-    /// <param name="definitions">Arguments of the form <c>-Dname=value</c>.</param>
-    /// <returns>One of <see cref="ExitCode"/>.</returns>
+    /// <summary>Runs the server until a signal or a failure, and returns an <see cref="ExitCode"/>.</summary>
     public static async Task<int> RunAsync(string? file, IReadOnlyList<string> definitions)
     {
         using LineLoggers loggers = new(Console.OpenStandardOutput(), TimeProvider.System);
@@ -42,7 +39,7 @@ internal static class StandaloneProgram
     /// <returns>One of <see cref="ExitCode"/>.</returns>
     public static async Task<int> ServeAsync(ServeRequest request, LineLoggers loggers, CancellationToken stop)
     {
-        // Register first, so that a signal during a long recovery is not lost.
+        // Register the signal handlers first, so that a signal during a long recovery is not lost.
         TaskCompletionSource signal = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);

@@ -27,11 +27,9 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     }
 
     /// <summary>
-    /// Returns the list that was proposed when the server stopped. Its quorum is required until it is committed or truncated. The list is
-    /// saved before its log entry, so a list that the log does not reach was never acknowledged and is dropped.
+    /// Returns the member list that was proposed when the server stopped. Its quorum is required until it is committed or truncated. The
+    /// list is saved before its log entry, so a list whose entry is not in the log was never acknowledged and is dropped.
     /// </summary>
-    /// <param name="options">The saved lists.</param>
-    /// <param name="state">The state after the snapshot and the whole log.</param>
     public static QuorumConfiguration? ProposedOf(EnsembleOptions options, RecoveredState state)
     {
         // Apache servers can commit a list whose quorum this server cannot compute. Such a list must not stop the start.
@@ -42,8 +40,8 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
         if (shown is not null && shown.Find(options.Own!.Id) is null)
             return shown;
 
-        // The options can date from a smaller ensemble, whose quorum would lack the writes since then. A zoo.cfg takes precedence over the
-        // tree, as in Apache.
+        // The options may list an older, smaller ensemble whose quorum lacks later writes, so the list in the tree counts too. A zoo.cfg
+        // takes precedence over the tree, as in Apache.
         QuorumConfiguration? known = options.ListFile is null ? shown : null;
         if (options.Proposed is not { } proposed || proposed.Version <= (known ?? options.Members!).Version)
             return known;

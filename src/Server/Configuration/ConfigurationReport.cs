@@ -20,14 +20,14 @@ internal sealed class ConfigurationReport(string prefix, List<string> warnings)
             _problems.Add(problem);
     }
 
-    /// <summary>Reports a broken rule as a problem. The text has no final period. Null reports nothing.</summary>
+    /// <summary>Reports a violated rule as a problem, unless it is null. The text has no final period.</summary>
     public void Refuse(string? rule)
     {
         if (rule is not null)
             Add($"{prefix}Invalid server configuration: {rule}.");
     }
 
-    /// <summary>Reports <paramref name="rule"/> as broken unless it holds.</summary>
+    /// <summary>Reports <paramref name="rule"/> as violated unless <paramref name="holds"/> is true.</summary>
     public void Require(bool holds, string rule) => Refuse(holds ? null : rule);
 
     /// <summary>Runs a step and records the <see cref="ServerConfigurationException"/> that it throws, if any, as a problem.</summary>

@@ -3,7 +3,6 @@ namespace Coordination.Server.Configuration;
 /// <summary>The connection limit that rejects a new connection.</summary>
 internal enum ConnectionLimit
 {
-    /// <summary>No limit is reached.</summary>
     None,
 
     /// <summary><c>maxClientCnxns</c>: connections from one address.</summary>

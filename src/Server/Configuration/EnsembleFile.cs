@@ -10,13 +10,10 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 internal sealed class EnsembleFile(IDisk disk, string dataDirectory) : IConfigurationStore
 {
-    /// <summary>The name of the file with the committed configuration.</summary>
     public const string Name = "ensemble.dynamic";
 
-    /// <summary>The path of the committed list.</summary>
     public string Path { get; } = System.IO.Path.Combine(System.IO.Path.GetFullPath(dataDirectory), Name);
 
-    /// <summary>The path of the proposed list.</summary>
     public string NextPath => Path + ".next";
 
     /// <summary>Whether the file of the committed list exists but is empty.</summary>
@@ -43,7 +40,7 @@ internal sealed class EnsembleFile(IDisk disk, string dataDirectory) : IConfigur
     /// <inheritdoc/>
     public void KeepCommitted(QuorumConfiguration configuration)
     {
-        // A crash between the two steps leaves a proposed list that is not newer, which the next start ignores.
+        // A crash between the two steps leaves a proposed list that is not newer than the committed one. The next start ignores it.
         Replace(Path, configuration);
         if (ReadProposed() is { } next && next.Version <= configuration.Version)
             ForgetProposed();

@@ -48,7 +48,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         ensemble.Replaced = proposed is null ? null : Read(() => files.ReadReplacedBy(proposed));
     }
 
-    /// <summary>A listed server that is not a stored member follows the leader without a vote.</summary>
+    /// <summary>Applies the stored member list. A server that is only in the <c>zoo.cfg</c> follows the leader without a vote.</summary>
     private void ReadStored(QuorumConfiguration listed, ImageEnvironment image)
     {
         EnsembleOptions ensemble = options.Ensemble;
@@ -82,8 +82,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
     }
 
     /// <summary>
-    /// Rejects a list that is older than the one committed while the server ran without a file. The former members could elect a leader
-    /// that lacks the writes since then.
+    /// Rejects a member list that is older than the one committed while the server ran without a <c>zoo.cfg</c>. The former members could
+    /// otherwise elect a leader that lacks later writes.
     /// </summary>
     private void RequireNewest(QuorumConfiguration members)
     {

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The wildcard address.</summary>
 internal static class EveryInterface
 {
     /// <summary>The IPv6 wildcard, which also accepts IPv4, or the IPv4 wildcard on a kernel without IPv6.</summary>

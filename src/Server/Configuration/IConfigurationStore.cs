@@ -8,12 +8,10 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 internal interface IConfigurationStore
 {
-    /// <summary>Saves a proposed list.</summary>
     void KeepProposed(QuorumConfiguration configuration);
 
     /// <summary>Saves the committed list, and deletes a proposed list that is not newer.</summary>
     void KeepCommitted(QuorumConfiguration configuration);
 
-    /// <summary>Deletes the proposed list.</summary>
     void ForgetProposed();
 }

@@ -30,7 +30,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
         ("ZOO_4LW_COMMANDS_WHITELIST", "4lw.commands.whitelist", null),
     ];
 
-    /// <summary>Switches of Bitnami's image. Ignoring them would leave the server unprotected.</summary>
+    /// <summary>Security switches of Bitnami's image. Ignoring them would leave the server unprotected.</summary>
     private static readonly string[] Protections = ["ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE"];
 
     /// <summary>Whether any of the image's variables is set.</summary>
@@ -43,7 +43,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <summary>Returns the <c>zoo.cfg</c> that is mounted where the image expects it, or null.</summary>
     public string? FindFile() => IsSet && Path.Combine(this["ZOO_CONF_DIR"] ?? "/conf", "zoo.cfg") is var file && File.Exists(file) ? file : null;
 
-    /// <summary>Rejects Bitnami's protection switches, or warns about them if a file may configure the same protection.</summary>
+    /// <summary>Rejects Bitnami's security switches, or only warns about them if a file may configure the same protection.</summary>
     public void CheckProtections(ConfigurationReport report, bool hasFile)
     {
         foreach (string variable in Protections.Where(variable => this[variable] is { } value && (value == "1" || Setting.IsYes(value))))
@@ -82,7 +82,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <exception cref="ServerConfigurationException"><c>ZOO_MY_ID</c> is not a number.</exception>
     public void Complete(CoordinationServerOptions options)
     {
-        // A data directory that comes from another source may already hold its logs.
+        // A data directory that is configured elsewhere may already contain its logs, so only the image's default uses /datalog.
         if (options.DataDirectory == (this["ZOO_DATA_DIR"] ?? "/data") && Directory.Exists("/data") && Directory.Exists("/datalog"))
             options.DataLogDirectory ??= "/datalog";
 
@@ -108,7 +108,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
 
     private static void ApplyLine(string line, string where, CoordinationServerOptions options, SettingsReader reader, ConfigurationReport report)
     {
-        // The message omits the word, because it can be the rest of a password that contains a space.
+        // The message does not quote the text, because it can be the rest of a password that contains a space.
         if (line.Split('=', 2) is not [var key, var value])
             report.Add($"{where}: each word must have the form key=value, such as server.1=zoo1:2888:3888;2181");
         else if (!SectionReader.TryApplyMember(key, value, where, options.Ensemble) && !reader.Apply(key, value, where, line))

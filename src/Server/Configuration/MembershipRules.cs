@@ -70,7 +70,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
             throw Wrong($"an ensemble member requires {missing}, in ticks");
     }
 
-    /// <summary>Stores the member list in force and this server's line in the options.</summary>
+    /// <summary>Stores the effective member list and this server's line in the options.</summary>
     public void Seat(QuorumConfiguration members, QuorumMember own)
     {
         if (options.PeerType is { } type && type != own.Role)

@@ -35,8 +35,8 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
             report.Collect(() => image.Complete(options));
         if (file is null)
         {
-            // Without the image's variables the server is standalone and never shares sessions with Apache, so their passwords can be
-            // unguessable. With them it behaves as with a zoo.cfg, but keeps a secret that existing sessions depend on.
+            // Without the image's variables, the server is standalone and never shares sessions with Apache, so session passwords can use a
+            // secret. With the variables, it behaves as with a zoo.cfg, but keeps an existing secret that sessions depend on.
             if (options.Security.EnsembleSecretFile is null && (!usesImage || HasOwnSecret(options)))
                 options.Security.KeepOwnSecret(options.DataDirectory);
         }
@@ -86,7 +86,7 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         options.DataDirectory = "";
         List<PropertyEntry> members = [];
 
-        // Java keeps only the last line of a key, so an earlier line can be invalid.
+        // Java keeps only the last line for each key, so an earlier line with the same key may be invalid.
         foreach (PropertyEntry entry in EditedText.ParseProperties(text).AsEnumerable().Reverse().DistinctBy(static entry => entry.Key).Reverse())
         {
             string where = $"{file}:{entry.Line}";

@@ -4,9 +4,8 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>Applies keys and values from any source to the options. It reports a bad one and continues with the next.</summary>
-/// <param name="options">Receives the values.</param>
-/// <param name="corrects">Whether to correct invalid values as Apache ZooKeeper does. An application's own section has no need for it.</param>
+/// <summary>Applies keys and values from any source to the options. It reports an invalid setting and continues.</summary>
+/// <param name="corrects">Whether to correct invalid values as Apache ZooKeeper does. False for an application's own section.</param>
 internal sealed partial class SettingsReader(CoordinationServerOptions options, ConfigurationReport report, bool corrects = true)
 {
     /// <summary>The location of command-line arguments in messages.</summary>
@@ -111,7 +110,9 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
     /// <summary>Splits a variable as a shell does. A folded string in a manifest can contain line breaks.</summary>
     public static string[] Words(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    /// <summary>Matches what Kubernetes sets for a service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>. No key looks like this.</summary>
+    /// <summary>
+    /// Matches the variables that Kubernetes sets for a service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>. No key matches.
+    /// </summary>
     [GeneratedRegex(
         "_SERVICE_HOST$|_SERVICE_PORT(_|$)|_PORT_[0-9]+_(TCP|UDP|SCTP)(_|$)|^ZOOKEEPER_(SSL|ADMIN|OBSERVER|TEST)_PORT$",
         RegexOptions.ExplicitCapture,

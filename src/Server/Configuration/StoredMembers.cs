@@ -5,10 +5,10 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// The member lists of a server with <c>coordination.membersInDataDir</c>. The data directory decides who votes, because only a
-/// reconfiguration changes that safely. The <c>zoo.cfg</c> decides the addresses, so that a copied volume does not dial its original.
+/// The member lists of a server with <c>coordination.membersInDataDir</c>. The data directory determines the voters, because only a
+/// reconfiguration changes them safely. The <c>zoo.cfg</c> determines the addresses, so that a server on a copied volume does not connect
+/// to the original ensemble.
 /// </summary>
-/// <param name="Committed">The list in force.</param>
 /// <param name="Proposed">A list that is not known to be committed.</param>
 /// <param name="IsDiscarded">Whether an operator has emptied the stored list.</param>
 internal sealed record StoredMembers(QuorumConfiguration Committed, QuorumConfiguration? Proposed, bool IsDiscarded)

@@ -21,7 +21,6 @@ internal static class TransportDefault
     /// <summary>Set this environment variable to <c>streams</c> to run tests or benchmarks, with their child processes, without epoll.</summary>
     public const string Variable = "COORDINATION_DEFAULT_TRANSPORT";
 
-    /// <summary>The default transport of this process.</summary>
     public static TransportKind Kind { get; } =
         NativeLinux.IsEnabled && !string.Equals(Environment.GetEnvironmentVariable(Variable), "streams", StringComparison.OrdinalIgnoreCase)
             ? TransportKind.Polling

@@ -3,9 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>
-/// Messages of the AdminServer and the Prometheus endpoint: 762, and 880 to 899. Those that any caller can trigger are rate-limited.
-/// </summary>
+/// <summary>Messages of the HTTP ports: events 762 and 880 to 899. Messages that any caller can trigger are rate-limited.</summary>
 internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
 {
     public void AdminServerStarted(string scheme, IPEndPoint endpoint) => LogAdminServerStarted(logger, scheme, endpoint);

@@ -37,8 +37,8 @@ internal static class AuditFormat
     }
 
     /// <summary>
-    /// A client can claim any digest name. So those names come last, where they cannot push a verified identity past the limit, and their
-    /// commas are replaced, so that one name cannot look like several.
+    /// A client can claim any digest name. Digest names therefore come last, where they cannot push a verified identity past the length
+    /// limit, and their commas are replaced, so that one name cannot look like several.
     /// </summary>
     private static string UsersOf(AuthId[] identities)
     {

@@ -6,7 +6,7 @@ namespace Coordination.Server.Diagnostics;
 /// <summary>Messages about members with foreign, damaged or diverged data: 711 and 740 to 759.</summary>
 internal sealed partial class IntegrityLog(ILogger logger)
 {
-    /// <summary>Logs a fact of consensus if it is one of these.</summary>
+    /// <summary>Logs a consensus trace event if it is about data integrity, and returns whether it did.</summary>
     public bool TryTrace(in PeerTrace fact)
     {
         switch (fact.Kind)

@@ -51,7 +51,7 @@ internal sealed class LineLoggers : ILoggerFactory
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException(
         "This logger factory writes only to standard output and does not support providers.");
 
-    /// <summary>Writes text as it is, in order with the messages. It is never dropped.</summary>
+    /// <summary>Writes unformatted text in order with the messages. The text is never dropped.</summary>
     public void WriteLine(string text)
     {
         lock (_gate)
@@ -62,7 +62,7 @@ internal sealed class LineLoggers : ILoggerFactory
         }
     }
 
-    /// <summary>Writes the waiting lines and ends the thread. It gives up after a timeout if the output is not being read.</summary>
+    /// <summary>Writes the queued lines and ends the thread. It times out if the output is not being read.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -150,7 +150,7 @@ internal sealed class LineLoggers : ILoggerFactory
     {
         lock (_gate)
         {
-            // Let a burst collect, so that it does not cost a wake-up and a write for each line.
+            // Wait for more lines, so that a burst does not cost a wake-up and a write for each line.
             if (_isWriting && !_isOver)
                 Monitor.Wait(_gate, PauseBetweenWrites);
             _isWriting = false;

@@ -20,7 +20,7 @@ internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILog
     private const int MaxProblems = 64;
     private const int MaxTextLength = 2000;
 
-    /// <summary>This one event carries all warnings about the configuration.</summary>
+    /// <summary>The event id that all configuration warnings share.</summary>
     private const int ConfigurationEvent = 500;
 
     private readonly Lock _gate = new();
@@ -33,7 +33,7 @@ internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILog
             return [.. Enumerable.Reverse(_problems).OrderByDescending(static problem => problem.Level)];
     }
 
-    /// <summary>Forgets all problems when the member begins to serve, because whatever kept it out has ended.</summary>
+    /// <summary>Clears all problems when the member begins to serve, because the causes that kept it from serving have ended.</summary>
     public void OnStatusChanged(PeerStatus status, bool isServing)
     {
         if (!status.IsEstablished || !isServing)

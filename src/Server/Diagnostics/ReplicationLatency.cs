@@ -6,8 +6,8 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>
-/// Measures how old transactions are when they reach each stage of replication, in milliseconds since the leader created them. It samples
-/// the oldest new transaction once per loop iteration, so the request path pays nothing.
+/// Measures the age of transactions at each stage of replication, in milliseconds since the leader created them. It samples the oldest new
+/// transaction once per loop iteration, so it adds no cost per request.
 /// </summary>
 internal sealed class ReplicationLatency
 {
@@ -18,13 +18,13 @@ internal sealed class ReplicationLatency
     private Zxid _received;
     private Zxid _committed;
 
-    /// <summary>Until this follower received the proposal.</summary>
+    /// <summary>The time until this follower received the proposal.</summary>
     public Distribution Proposal { get; } = new();
 
-    /// <summary>Until this leader had the acknowledgements of a quorum.</summary>
+    /// <summary>The time until this leader had the acknowledgements of a quorum.</summary>
     public Distribution QuorumAck { get; } = new();
 
-    /// <summary>Until this follower or observer received the commit.</summary>
+    /// <summary>The time until this follower or observer received the commit.</summary>
     public Distribution Commit { get; } = new();
 
     /// <summary>Called at the end of each loop iteration of a member.</summary>
@@ -32,7 +32,7 @@ internal sealed class ReplicationLatency
     {
         History history = peer.History;
 
-        // Transactions received while catching up are old, and their age says nothing about latency.
+        // Transactions received while catching up are old, so their age does not measure latency.
         if (peer.Status.IsEstablished && peer.Status == _status)
         {
             if (_status.State == PeerState.Following && history.Last > _received)

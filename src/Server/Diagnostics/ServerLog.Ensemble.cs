@@ -7,7 +7,7 @@ namespace Coordination.Server.Diagnostics;
 /// <content>Messages about the other servers of an ensemble: 7xx.</content>
 internal sealed partial class ServerLog
 {
-    /// <summary>Any host can connect as an observer, but each member of an ensemble should get its line.</summary>
+    /// <summary>Any host can connect as an observer, so the messages are limited. The limit still allows one for each member.</summary>
     private const int SlowLearnersPerInterval = 10;
 
     [LoggerMessage(700, LogLevel.Information, "{Kind} (server {Sid}): {Detail}")]
@@ -86,7 +86,6 @@ internal sealed partial class ServerLog
         "Disconnected server {Sid}, which is too slow: {Reason}. If this repeats, check its log, its disk and its network link")]
     private static partial void LogTooSlow(ILogger logger, long sid, string reason);
 
-    /// <summary>Messages about foreign, damaged or diverged data.</summary>
     public IntegrityLog Integrity { get; } = new(logger);
 
     public void HandedOver(long sid) => LogHandedOver(logger, sid);

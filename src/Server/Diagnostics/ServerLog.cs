@@ -12,16 +12,16 @@ namespace Coordination.Server.Diagnostics;
 /// </summary>
 internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 {
-    /// <summary>A disk that stays slow gets a few lines and then a count.</summary>
+    /// <summary>A disk that stays slow is logged a few times per interval, followed by a count of the suppressed messages.</summary>
     private const int SlowSyncsPerInterval = 3;
 
-    /// <summary>The core already limits each warning, so the lines are about different parents and quotas.</summary>
+    /// <summary>The replica already limits each warning, so these messages are about different parents and quotas.</summary>
     private const int TreeWarningsPerInterval = 10;
 
     private readonly LogThrottle _strangers = new(
         clock.Provider, (kind, leftOut) => LogLeftOut(logger, kind, leftOut, LogThrottle.Interval));
 
-    /// <summary>Call at startup, while memory and descriptors are still available.</summary>
+    /// <summary>Prepares the rate limiter. Call it at startup, while memory and file descriptors are still available.</summary>
     public void Prepare() => _strangers.Prepare();
 
     [LoggerMessage(100, LogLevel.Information, "Serving {Endpoint}, data in '{DataDirectory}', last transaction {Zxid}")]

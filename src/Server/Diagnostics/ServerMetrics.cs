@@ -152,7 +152,7 @@ internal sealed class ServerMetrics : IDisposable
 
     public void Dispose() => Meter.Dispose();
 
-    // Transports report from their own threads.
+    // The count is updated atomically, because transports call this from their own threads.
     private static void Count(ref long count, Counter<long> instrument)
     {
         Interlocked.Increment(ref count);

@@ -213,7 +213,7 @@ public sealed class EmbeddedMember
     {
         CoordinationServerOptions options = _options.ToServerOptions(Id, DataDirectory, _secretFile, Port);
 
-        // Use this ensemble's ports, not those that an earlier one saved in these directories.
+        // Use this ensemble's ports, not those that an earlier ensemble saved in these directories.
         options.Ensemble.StartsAnew = !_hasStarted;
         options.Ensemble.Servers.Clear();
         foreach (QuorumMember member in members.Members)
@@ -243,7 +243,7 @@ public sealed class EmbeddedMember
     {
         await host.Faulted.ConfigureAwait(false);
 
-        // The check takes its turn among the lifecycle operations, so that it cannot mark a restarted member as stopped.
+        // The check is queued with the lifecycle operations, so that it cannot mark a restarted member as stopped.
         await DoAsync(() =>
         {
             if (ReferenceEquals(host, _host))

@@ -21,7 +21,6 @@ internal sealed class HostedEmbeddedServer(
     private EmbeddedServer? _server;
     private int _isStarted;
 
-    /// <summary>The running server, or null before it has started.</summary>
     public EmbeddedServer? Server => _server;
 
     /// <inheritdoc/>

@@ -15,7 +15,6 @@ internal sealed class HostedCoordinationServer(
 {
     private ServerHost? _server;
 
-    /// <summary>The running server; null before the start.</summary>
     public ServerHost? Server => _server;
 
     public async Task StartingAsync(CancellationToken cancellationToken)

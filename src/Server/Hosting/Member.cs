@@ -24,7 +24,9 @@ internal sealed class Member : IAsyncDisposable
     /// <summary>How long a stop waits for the other members.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>In milliseconds. A longer heartbeat timeout raises it: see <see cref="ZabOptions.ElectionTimeout"/>.</summary>
+    /// <summary>
+    /// The minimum election timeout in milliseconds. A longer heartbeat raises it: see <see cref="ZabOptions.ElectionTimeout"/>.
+    /// </summary>
     private const int MinElectionTimeout = 2000;
 
     private readonly EnsembleOptions _options;
@@ -59,7 +61,7 @@ internal sealed class Member : IAsyncDisposable
         Store = store;
         Settings = SettingsOf(options, reserve);
 
-        // A test's clock can jump or stand still, so it cannot time the network or a pause.
+        // A manual clock can jump or stop, so it cannot be used for network timeouts or delays.
         if (surroundings.TimeIsGiven)
             Settings = Settings with { HeartbeatTimeout = 0, ElectionTimeout = 0, WaitsForSilentPeers = true };
         else
@@ -73,13 +75,11 @@ internal sealed class Member : IAsyncDisposable
     /// <summary>The member list that this server starts with.</summary>
     public QuorumConfiguration Members { get; private set; }
 
-    /// <summary>The member's storage.</summary>
     public MemberStore Store { get; }
 
     /// <summary>The certificates for connections between members, or null without TLS.</summary>
     public TlsCertificates? Certificates => _security.Certificates;
 
-    /// <summary>The consensus settings.</summary>
     public ZabOptions Settings { get; }
 
     /// <summary>Opens the data directories if the options make this server a member.</summary>
@@ -115,7 +115,7 @@ internal sealed class Member : IAsyncDisposable
             if (!store.IsTrusted && store.Engine.Unusable is null)
                 log.Configuration(ExpectedData.ExplainMissing(storage, options.Ensemble.BootstrapsWhenAllEmpty));
 
-            // The store has locked the directory.
+            // Writing is safe now, because the store has locked the directory.
             MyIdFile.WriteIfMissing(disk, options.DataDirectory, own.Id);
             if (options.Ensemble.StartsAnew)
                 new EnsembleFile(disk, options.DataDirectory).Empty();
@@ -211,7 +211,7 @@ internal sealed class Member : IAsyncDisposable
         Store.StopRecording();
     }
 
-    /// <summary>Explains which list applies, because that decides whether a leader can be elected.</summary>
+    /// <summary>Explains which member list applies, because that determines whether a leader can be elected.</summary>
     private string Explain(QuorumConfiguration newer)
     {
         string found = string.Create(
@@ -242,7 +242,7 @@ internal sealed class Member : IAsyncDisposable
         _loop!.CutBlocked();
     }
 
-    /// <summary>Measures the disk reserve. The other members are assumed to have one of the same size.</summary>
+    /// <summary>Measures the disk reserve. The other members are assumed to have a reserve of the same size.</summary>
     private static DiskReserve ReserveOf(CoordinationServerOptions options, IDisk disk, StorageOptions storage)
     {
         DiskReserve reserve = new(disk, storage, options.DiskReserve);

@@ -86,7 +86,9 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
         }
     });
 
-    /// <summary>If <paramref name="refused"/> is set, it receives a bind error, and the remaining ports are still bound.</summary>
+    /// <summary>
+    /// Binds the ports. If <paramref name="refused"/> is set, it receives bind errors, and the other ports are still bound.
+    /// </summary>
     private async Task BindAsync(QuorumMember own, IPAddress[] local, Action<Exception>? refused, CancellationToken cancellationToken)
     {
         foreach (IPAddress ip in local)

@@ -11,15 +11,14 @@ namespace Coordination.Server.Hosting;
 /// <summary>The dependencies that a host or a test supplies to a server.</summary>
 internal sealed record ServerEnvironment
 {
-    /// <summary>The logger factory.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
     /// <summary>The host's meter factory. If null, the server creates its own meter.</summary>
     public IMeterFactory? Meters { get; init; }
 
     /// <summary>
-    /// The clock for sessions, timestamps and failure timeouts. Retry pauses and the time limits of a stop use
-    /// <see cref="TimeProvider.System"/> instead, because they must pass while this clock stands still.
+    /// The clock for sessions, timestamps and failure timeouts. Retry delays and shutdown timeouts use <see cref="TimeProvider.System"/>
+    /// instead, because they must elapse even while this clock is stopped.
     /// </summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -41,6 +40,5 @@ internal sealed record ServerEnvironment
     /// <summary>Resolves this server's own host name.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
 
-    /// <summary>The disk.</summary>
     public IDisk Disk { get; init; } = PhysicalDisk.Instance;
 }

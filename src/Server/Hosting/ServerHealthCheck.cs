@@ -4,8 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Server.Hosting;
 
-/// <summary>Reports whether a hosted server serves clients. A member does while it leads, follows or observes.</summary>
-/// <param name="hosted">The server.</param>
+/// <summary>Reports whether a hosted server serves clients. A member serves while it leads, follows or observes.</summary>
 /// <param name="patience">How long to wait for the event loop, or null for two seconds.</param>
 internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpan? patience = null) : IHealthCheck
 {

@@ -89,7 +89,7 @@ internal sealed class ServerHost : IAsyncDisposable
         }
         catch
         {
-            // The loop, once there is one, owns its thread.
+            // Once the loop exists, it owns the polling thread.
             if (_loop is not null)
                 _loop.Dispose();
             else
@@ -105,7 +105,6 @@ internal sealed class ServerHost : IAsyncDisposable
     public IPEndPoint Endpoint => Facts.Endpoint ?? Facts.SecureEndpoint ?? throw new InvalidOperationException(
         "The server is not listening yet.");
 
-    /// <summary>The TLS client address, or null.</summary>
     public IPEndPoint? SecureEndpoint => Facts.SecureEndpoint;
 
     /// <summary>Completes with the cause when the server has failed and no longer acknowledges writes.</summary>
@@ -114,7 +113,6 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <summary>The number of client connections that have closed since the start.</summary>
     public long EndedConnections => _listeners.EndedConnections;
 
-    /// <summary>The snapshot and restore commands.</summary>
     public IBackupService Backups { get; }
 
     public StatusSource Status { get; }

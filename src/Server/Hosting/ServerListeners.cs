@@ -14,7 +14,9 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly ConnectionCounter _counter;
     private readonly DescriptorReserve _reserve = new();
 
-    /// <summary>Null if <c>maxCnxns</c> is the effective limit, which also applies to probes, as in Apache ZooKeeper.</summary>
+    /// <summary>
+    /// Extra connection slots for probes. Null if <c>maxCnxns</c> is the effective limit, which covers probes as in Apache.
+    /// </summary>
     private readonly HandshakeSlots? _probes;
 
     /// <summary>Serves the client port, or only its probes if <see cref="_polled"/> serves it.</summary>
@@ -56,7 +58,6 @@ internal sealed class ServerListeners : IAsyncDisposable
         _polled = poll is null ? null : new PollingTransport(poll, events);
     }
 
-    /// <summary>The number of client connections that have ended.</summary>
     public long EndedConnections => _counter.Ended;
 
     /// <summary>The TLS handshakes in progress, or null without TLS.</summary>

@@ -20,7 +20,7 @@ internal sealed class Distribution
     private readonly long[] _counts = new long[Exact + ((MaxBits - ExactBits) * Steps)];
     private Summary _summary;
 
-    // Copies of the counts. The reader takes them, so that the window costs the request path nothing.
+    // Copies of the counts at the start of each window. The reader makes them, so the window adds no cost per request.
     private Mark? _windowStart;
     private Mark? _nextWindowStart;
 
@@ -34,7 +34,7 @@ internal sealed class Distribution
         _counts[IndexOf(value)]++;
     }
 
-    /// <summary>The smallest value that a share (0 to 1) of all values does not exceed, or 0 if there are none.</summary>
+    /// <summary>Returns the percentile for a fraction from 0 to 1, or 0 if there are no values.</summary>
     public long Percentile(double share) => PercentileSince(null, share) ?? 0;
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed class Distribution
         return PercentileSince(_windowStart, share);
     }
 
-    /// <summary>The number of values that reach a threshold, to the accuracy of the histogram.</summary>
+    /// <summary>The number of values at or above a threshold, to the accuracy of the histogram.</summary>
     public long CountFrom(long threshold) => threshold > _summary.Max ? 0 : _counts.Skip(IndexOf(threshold)).Sum();
 
     public void Reset()

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Admin;
 
-/// <summary>The command <c>conf</c>: the main settings in force.</summary>
+/// <summary>The command <c>conf</c>, which prints the main effective settings.</summary>
 internal static class ConfCommand
 {
     public static string Write(CommandContext facts, SystemStatistics outside)

@@ -10,9 +10,9 @@ namespace Coordination.Server.Admin;
 /// <summary>The commands <c>cons</c> and <c>crst</c>, and the list of connections in <c>stat</c>.</summary>
 internal static class ConnectionCommands
 {
-    /// <summary>One line per connection, then an empty line.</summary>
+    /// <summary>Writes one line per connection, then an empty line.</summary>
     /// <param name="asking">The connection that sent the command.</param>
-    /// <param name="brief">Whether to leave out the details of the session.</param>
+    /// <param name="brief">Whether to omit the details of the session.</param>
     public static IEnumerable<string> Write(ConnectedClient asking, ClientTraffic traffic, bool brief)
     {
         ConnectedClient[] clients = traffic.Share("connections", () => traffic.Clients.ToArray());
@@ -25,7 +25,7 @@ internal static class ConnectionCommands
             client.Link.Statistics.Reset();
     }
 
-    /// <summary>The bits of a Java selector: 1 for reading, and 5 if a write is also pending.</summary>
+    /// <summary>The interest set of a Java selector: 1 for reading, and 5 if a write is also pending.</summary>
     public static int InterestOf(ConnectedClient client) => client.Connection.IsSending ? 5 : 1;
 
     /// <summary>Formats an address as Java does. .NET would shorten an IPv6 address.</summary>

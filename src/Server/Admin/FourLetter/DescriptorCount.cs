@@ -8,7 +8,7 @@ internal static class DescriptorCount
 {
     private const string LimitName = "Max open files";
 
-    /// <summary>Creates no string per entry, because a server can have tens of thousands of connections.</summary>
+    /// <summary>Counts the open descriptors without allocating a string for each, because there can be tens of thousands.</summary>
     public static long Open() => Read(static () => new FileSystemEnumerable<bool>(
         "/proc/self/fd", static (ref FileSystemEntry _) => true, new EnumerationOptions { AttributesToSkip = FileAttributes.None }).LongCount());
 

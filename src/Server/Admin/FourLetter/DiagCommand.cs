@@ -7,10 +7,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The command <c>diag</c>: what the server knows about its own faults and risks, as keys and values separated by a tab.</summary>
+/// <summary>The command <c>diag</c>, which reports the server's known faults and risks as tab-separated keys and values.</summary>
 internal static class DiagCommand
 {
-    /// <summary>How long a ready server reports a logged problem. A lasting problem is logged again within a minute or two.</summary>
+    /// <summary>How long a ready server reports a logged problem. A persistent problem is logged again within two minutes.</summary>
     private const long RecentMilliseconds = 5 * 60_000;
 
     public static string Write(CommandContext server, ServerStatus status) => string.Concat(
@@ -39,7 +39,7 @@ internal static class DiagCommand
         foreach (QuorumMember member in peer.Membership.Committed.Members)
             yield return ($"member.{member.Id}", member.Addresses[0].Election.ToString());
 
-        // Unlike the metrics, this includes the servers that follow without being members yet.
+        // Unlike the metrics, this list includes servers that follow the leader but are not members yet.
         if (peer.LeaderStatistics is not null)
         {
             yield return ("in_sync", string.Join(',', peer.Learners.Where(static learner => learner.Stage >= LearnerStage.Synchronised)

@@ -6,12 +6,12 @@ namespace Coordination.Server.Admin;
 /// <summary>The commands <c>rqld</c> and <c>ydld</c>, and the lines that a member adds to <c>srvr</c>, <c>stat</c> and <c>conf</c>.</summary>
 internal static class EnsembleCommands
 {
-    /// <summary>A follower asks for leadership. The reply does not wait for the outcome, which <c>srvr</c> shows.</summary>
+    /// <summary>Makes this follower request leadership. The reply does not wait for the outcome, which <c>srvr</c> shows.</summary>
     public static string RequestLeadership(CommandContext facts) => facts.Ensemble is { } peer && peer.TryAskForLeadership()
         ? "Sent leadership request to leader.\n"
         : "Failed to send leadership request to leader.\n";
 
-    /// <summary>A leader transfers leadership to the first follower that is ready to take it.</summary>
+    /// <summary>Makes this leader transfer leadership to the first follower that is ready.</summary>
     public static string YieldLeadership(CommandContext facts)
     {
         if (facts.Ensemble is not { } peer)

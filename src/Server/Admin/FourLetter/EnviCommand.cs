@@ -4,7 +4,7 @@ using Coordination.Server.Diagnostics;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The command <c>envi</c>: the process and its host. It keeps the keys of a JVM, because tools look for them.</summary>
+/// <summary>The command <c>envi</c>, which describes the process and its host. It uses a JVM's keys, because tools expect them.</summary>
 internal static class EnviCommand
 {
     private const string KernelRelease = "/proc/sys/kernel/osrelease";

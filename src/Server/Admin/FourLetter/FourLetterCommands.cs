@@ -13,7 +13,7 @@ namespace Coordination.Server.Admin;
 /// </summary>
 internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandContext facts) : IFourLetterCommands
 {
-    /// <summary>What <c>telnet</c> sends on an interrupt. The server closes the connection without a reply.</summary>
+    /// <summary>The bytes that <c>telnet</c> sends on an interrupt. The server closes the connection without a reply.</summary>
     private const int TelnetInterrupt = unchecked((int)0xfff4fffd);
 
     /// <summary>The only command with an argument, which is eight bytes long.</summary>
@@ -53,7 +53,9 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     /// <inheritdoc/>
     public object CollectStatistics() => SystemStatistics.Gather(facts);
 
-    /// <summary>Whether an error comes from the disk or the system. It becomes the reply and must not stop the server.</summary>
+    /// <summary>
+    /// Whether an error comes from the disk or the system. Such an error is sent as the reply and does not stop the server.
+    /// </summary>
     public static bool IsSystemError(Exception error) =>
         error is StorageException or IOException or UnauthorizedAccessException or SocketException;
 
@@ -142,7 +144,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private string ServerLines(ClientTraffic traffic)
     {
-        // This is the only command that is allowed by default, so 'coordination status' can rely on no other.
+        // srvr is the only command that is allowed by default, so it must include everything that 'coordination status' needs.
         string hold = facts.HoldRemaining is { } rest
             ? string.Create(CultureInfo.InvariantCulture, $"Restore hold remaining ms: {(long)rest.TotalMilliseconds}\n")
             : "";

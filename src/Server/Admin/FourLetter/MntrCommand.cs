@@ -3,7 +3,7 @@ using Coordination.Server.Statistics;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The command <c>mntr</c>: the <see cref="ServerStatus"/> as flat keys and values.</summary>
+/// <summary>The command <c>mntr</c>, which prints the <see cref="ServerStatus"/> as flat keys and values.</summary>
 internal static class MntrCommand
 {
     public static string Write(ServerStatus status, SystemStatistics system) => string.Concat(

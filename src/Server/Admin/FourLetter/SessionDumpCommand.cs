@@ -11,8 +11,8 @@ namespace Coordination.Server.Admin;
 internal static class SessionDumpCommand
 {
     /// <summary>
-    /// The three lists in Apache's format. Their members and expiry times are copied now, and the paths are read during enumeration. Several
-    /// connections can enumerate the same result.
+    /// Writes the three lists in Apache's format. Their elements and expiry times are copied now, and the paths are read during
+    /// enumeration. Several connections can enumerate the same result.
     /// </summary>
     public static IEnumerable<string> Write(CommandContext facts, ClientTraffic traffic)
     {

@@ -2,15 +2,15 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>What commands report about the disk and the process. It is collected outside the event loop, because either can be slow.</summary>
+/// <summary>Disk and process statistics for commands. They are collected outside the event loop, because that can be slow.</summary>
 /// <param name="DataBytes">The size of the snapshot directory.</param>
 /// <param name="LogBytes">The size of the log directory.</param>
 /// <param name="OpenDescriptors">Open file descriptors, or -1 if the system does not report them.</param>
-/// <param name="MaxDescriptors">Their limit, or -1.</param>
+/// <param name="MaxDescriptors">The limit on file descriptors, or -1.</param>
 /// <param name="Error">Why the collection failed. If it is set, the numbers are meaningless.</param>
 internal sealed record SystemStatistics(long DataBytes, long LogBytes, long OpenDescriptors, long MaxDescriptors, string? Error = null)
 {
-    /// <summary>The fuller of the file systems with the snapshots and the log, or null if the system does not report it.</summary>
+    /// <summary>The space on the snapshot or log file system, whichever is fuller. Null if the system does not report it.</summary>
     public DiskSpace? Space { get; init; }
 
     public static SystemStatistics Gather(CommandContext facts)

@@ -11,9 +11,9 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Decides who may run a command that changes the server or returns the tree: the identities in <c>coordination.adminUsers</c>. Without that
+/// Authorizes commands that change the server or return the tree. It admits the identities in <c>coordination.adminUsers</c>. Without that
 /// setting, it admits the superuser, or a digest or x509 identity to which the ACL of <c>/</c> grants all permissions. Unlike in Apache,
-/// <c>world</c> and <c>ip</c> entries and <c>skipACL</c> do not count, because they would admit a caller who has proved nothing.
+/// <c>world</c> and <c>ip</c> entries and <c>skipACL</c> do not count, because they would admit an unauthenticated caller.
 /// </summary>
 internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
 {
@@ -32,7 +32,7 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
     /// <summary>Returns null if the caller may run the command. Runs on the event loop, because it reads the tree.</summary>
     public Denial? Check(Credentials credentials, string command)
     {
-        // The messages are Apache's. Neither they nor the log contain any part of the header, which can hold a password anywhere.
+        // The messages match Apache's. Neither they nor the log quote the header, because any part of it can be a password.
         Denial? denial = string.IsNullOrWhiteSpace(credentials.Header) ? new(401, "Auth info is missing for the command")
             : Authenticate(credentials) is not { } identities ? new(401, "Not authenticated")
             : IsAuthorized(identities) ? null : new(403, "Not authorized");
@@ -73,9 +73,8 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
 /// <summary>Why a caller may not run a command, and the HTTP status for it.</summary>
 internal sealed record Denial(int Status, string Message);
 
-/// <summary>What an HTTP request says about its caller.</summary>
+/// <summary>The caller's credentials from an HTTP request.</summary>
 /// <param name="Header">The <c>Authorization</c> header.</param>
-/// <param name="Address">The caller's address.</param>
 /// <param name="Subject">The subject of the verified client certificate, if there is one.</param>
 internal readonly record struct Credentials(string? Header, IPAddress Address, string? Subject)
 {
@@ -95,7 +94,7 @@ internal readonly record struct Credentials(string? Header, IPAddress Address, s
         }
         catch (AsnContentException)
         {
-            // A subject that cannot be decoded identifies no one.
+            // A subject that cannot be decoded grants no identity.
             return null;
         }
     }

@@ -12,20 +12,20 @@ namespace Coordination.Server.Admin;
 
 /// <summary>One command of the AdminServer.</summary>
 /// <param name="Names">The primary name, then its aliases.</param>
-/// <param name="Run">Returns the fields of the reply. Null for a command that has a class of its own.</param>
+/// <param name="Run">Returns the fields of the reply. Null for a command that a separate class implements.</param>
 internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? Run)
 {
     public string Name => Names[0];
 
     public string Method { get; init; } = "GET";
 
-    /// <summary>Whether a member without a leader answers with an error instead.</summary>
+    /// <summary>Whether the command fails on a member without a leader.</summary>
     public bool NeedsQuorum { get; init; } = true;
 
     /// <summary>Whether the caller must pass the <see cref="AdminAuthorizer"/>.</summary>
     public bool IsProtected { get; init; }
 
-    /// <summary>Whether it reads live state. If so, it is run and enumerated on the event loop, and must not do I/O.</summary>
+    /// <summary>Whether the command reads live state. If so, it runs and is enumerated on the event loop, and must not do I/O.</summary>
     public bool RunsOnLoop { get; init; }
 
     public bool ReadsDisk { get; init; }
@@ -60,7 +60,7 @@ internal static class AdminCommands
         new(["leader", "lead"], AdminEnsembleCommands.Leader) { RunsOnLoop = true },
         new(["monitor", "mntr"], static call => MntrCommand.Flatten(call.Status, DescriptorCount.Open(), DescriptorCount.Max())),
 
-        // Accepted for scripts that reset everything. The command observers reports no counts, so there are none to reset.
+        // Accepted for scripts that reset all statistics. The "observers" command reports no counts, so there is nothing to reset.
         new(["observer_connection_stat_reset", "orst"], static _ => []) { IsProtected = true },
         new(["observers", "obsr"], AdminEnsembleCommands.Observers) { RunsOnLoop = true },
         new(["restore", "rest"], null) { IsProtected = true, Method = "POST" },
@@ -85,7 +85,6 @@ internal static class AdminCommands
 
     public static AdminCommand? Find(string name) => All.FirstOrDefault(command => command.Names.Contains(name, StringComparer.Ordinal));
 
-    /// <summary>A nested JSON object.</summary>
     public static Fields Nested(params Fields fields) => fields;
 
     private static Fields Configuration(CommandContext server) =>
@@ -105,8 +104,8 @@ internal static class AdminCommands
         [("zxid", entry.Zxid), ("digest", entry.Digest), ("digest_version", TreeDigest.Version)];
 
     /// <summary>
-    /// The keys of the <c>zoo.cfg</c> with the values in force. Comments and the values of unknown keys are left out, because the server
-    /// cannot tell whether they are secret.
+    /// The keys of the <c>zoo.cfg</c> with their effective values. Comments and the values of unknown keys are omitted, because they could
+    /// contain secrets.
     /// </summary>
     private static string? InitialConfiguration(CoordinationServerOptions options) => options.Admin.ConfigurationText is not { } text
         ? null

@@ -4,7 +4,6 @@ using Fields = System.Collections.Generic.IEnumerable<(string Name, object? Valu
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The AdminServer's commands about the ensemble.</summary>
 internal static class AdminEnsembleCommands
 {
     public static Fields Leader(CommandCall call) => call.Server is not { Ensemble: { } peer, IsReadOnly: false }

@@ -8,7 +8,7 @@ namespace Coordination.Server.Admin;
 /// <summary>Answers the requests on the AdminServer's port: Apache ZooKeeper's commands, and the health probes.</summary>
 internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, StatusSource source, AdminAuthorizer authorizer, BackupCommands backups)
 {
-    /// <summary>How long a request waits for the event loop or for a directory listing. Prometheus gives up after 10 s by default.</summary>
+    /// <summary>How long a request waits for the event loop or a directory listing. Prometheus times out after 10 s by default.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly string _prefix = $"/{server.Options.Admin.CommandPath.Trim('/')}".TrimEnd('/');
@@ -60,7 +60,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     private async Task RunAsync(HttpContext context, string name)
     {
-        // Apache answers 200 to an unknown command and while it is not serving, so probes look at the error field.
+        // Apache returns status 200 for an unknown command and while it is not serving, so probes check the error field.
         if (AdminCommands.Find(name) is not { } command)
         {
             await JsonReply.SendErrorAsync(context, 200, name, $"Unknown command: {name}");
@@ -76,7 +76,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
         try
         {
-            // Every command waits for the shared status first, so a stuck loop collects no further work.
+            // Every command waits for the shared status first, so that requests do not queue up on a stuck loop.
             ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             if (command.NeedsQuorum && !status.IsServing)
                 await JsonReply.SendErrorAsync(context, 200, command.Name, "This ZooKeeper instance is not currently serving requests");
@@ -94,7 +94,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
         }
     }
 
-    /// <summary>Reads the request here, because the loop may run the check after the request has ended.</summary>
+    /// <summary>Reads the credentials now, because the loop may run the check after the request has ended.</summary>
     private Func<ClientTraffic, Denial?> Authorization(HttpContext context, AdminCommand command)
     {
         Credentials credentials = Credentials.Of(context);
@@ -142,7 +142,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
     private Task<T> OnLoopAsync<T>(HttpContext context, Func<ClientTraffic, T> call) =>
         Task.Run(() => loop.CallAsync((_, traffic) => call(traffic))).WaitAsync(Timeout, server.Time, context.RequestAborted);
 
-    /// <summary>Concurrent requests share one listing, so a disk that hangs blocks one thread.</summary>
+    /// <summary>Concurrent requests share one directory listing, so a hanging disk blocks only one thread.</summary>
     private Task<SystemStatistics> ReadDiskAsync()
     {
         lock (_gate)

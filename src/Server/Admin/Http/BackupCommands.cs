@@ -80,7 +80,7 @@ internal sealed class BackupCommands(IBackupService backups, AdminServerOptions 
         _ => StatusCodes.Status503ServiceUnavailable,
     };
 
-    /// <summary>Returns null and starts a new interval, or returns the rest of the current one.</summary>
+    /// <summary>Applies the rate limit. Returns null and starts a new interval, or returns the time left in the current one.</summary>
     private TimeSpan? Admit(string command)
     {
         lock (_gate)

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Ends the wait for new sessions after a restore, and answers once this server accepts sessions.</summary>
+/// <summary>Ends the period after a restore in which new sessions are rejected, and replies once this server accepts sessions.</summary>
 internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 {
     public const string Name = "end_restore_hold";
@@ -13,7 +13,7 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>An observer's report reaches the leader within two pings, and sessions expire on a grid of one tick.</summary>
+    /// <summary>An observer's report reaches the leader within two pings, and session expiry is rounded up to a tick.</summary>
     private TimeSpan Limit => (server.Options.TickTime * 4) + (AdminServer.Timeout * 2);
 
     public async Task RunAsync(HttpContext context)

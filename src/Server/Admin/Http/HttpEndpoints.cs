@@ -42,7 +42,7 @@ internal sealed class HttpEndpoints
 
         if (prometheus.IsOn)
         {
-            // Apache opens no port unless the provider is named, so a port that is merely set must not prevent the start.
+            // Apache opens no port unless the provider is configured, so a bind failure must not prevent the start if only the port is set.
             _metricsUnavailable = prometheus.Enabled is null ? log.Configuration : null;
 
             // Longer than the usual scrape intervals, so that Prometheus keeps its connection.

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// One HTTP port on a Kestrel of its own. It never uses the application's Kestrel, where an added endpoint would replace the application's
-/// URLs. It has no host and no service container, which keeps the Native AOT executable small.
+/// One HTTP port with its own Kestrel server. It never uses the application's Kestrel, where an added endpoint would replace the
+/// application's URLs. It has no host and no service container, which keeps the Native AOT executable small.
 /// </summary>
 internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
 {
@@ -44,7 +44,7 @@ internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
                 listener.Use(next => connection => https.ServeAsync(connection, next));
         });
 
-        // Kestrel gets no logger: it quotes malformed headers, and one of them can be Authorization.
+        // Kestrel gets no logger, because it would log malformed headers, including Authorization.
         SocketTransportFactory sockets = new(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
         _server = new KestrelServer(Options.Create(options), sockets, NullLoggerFactory.Instance);
     }
@@ -92,7 +92,7 @@ internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
 
     Task IHttpApplication<HttpContext>.ProcessRequestAsync(HttpContext context)
     {
-        // Replies contain text that clients chose, such as paths. A browser must not take it for HTML.
+        // Replies contain text from clients, such as paths. A browser must not interpret it as HTML.
         context.Response.Headers.XContentTypeOptions = "nosniff";
         return _handle(context);
     }

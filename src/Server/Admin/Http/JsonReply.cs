@@ -26,7 +26,7 @@ internal sealed class JsonReply
     /// <param name="fields">The result. A field named <c>error</c> replaces the null that a successful reply has there.</param>
     public JsonReply(string command, IEnumerable<Field> fields)
     {
-        // Like Apache, it escapes only what JSON requires.
+        // Like Apache, the writer escapes only the characters that JSON requires.
         _writer = new Utf8JsonWriter(_compact, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         Begin(WithOutcome(command, fields));
     }
@@ -72,7 +72,7 @@ internal sealed class JsonReply
         return this;
     }
 
-    /// <summary>Sends the slice. It waits for a slow reader, so the next slice is not written ahead of it.</summary>
+    /// <summary>Sends the slice and waits for a slow reader, so that slices do not accumulate in memory.</summary>
     public async Task SendSliceAsync(HttpContext context)
     {
         ReadOnlyMemory<byte> text = _layout.Indent(_compact.WrittenSpan);

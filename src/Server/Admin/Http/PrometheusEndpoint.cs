@@ -9,7 +9,6 @@ namespace Coordination.Server.Admin;
 /// Serves <c>/metrics</c> in Prometheus's text format. Names, types and labels are those of Apache ZooKeeper 3.9, which existing dashboards
 /// query: no prefix, no <c>_total</c>, and times in milliseconds. A scrape never reads the data directory.
 /// </summary>
-/// <param name="source">Provides the figures.</param>
 /// <param name="faulted">Completes when the server has failed.</param>
 internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
 {
@@ -35,7 +34,7 @@ internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
         }
         catch (Exception e) when (AdminServer.IsUnavailable(e))
         {
-            // A failed scrape sets up to 0. Old values would make a stuck server look healthy.
+            // A failed scrape sets Prometheus's "up" metric to 0. Stale values would make a stuck server look healthy.
             await HttpPort.SendTextAsync(context, 503, $"{AdminServer.Explain(e)}\n");
         }
     }
@@ -96,7 +95,7 @@ internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
         return new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds() / 1000.0;
     }
 
-    /// <summary>The system reports -1 or 0 for what it cannot tell. Those are left out.</summary>
+    /// <summary>The system reports -1 or 0 for unavailable values, which are omitted.</summary>
     private IEnumerable<Metric> ProcessMetrics()
     {
         (long open, long max) = (DescriptorCount.Open(), DescriptorCount.Max());

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Moves leadership and reports the outcome. Only a leader can name its successor, so a follower that receives the command first asks for
-/// the leadership itself. The caller's credentials therefore never leave this server.
+/// Transfers leadership and reports the outcome. Only a leader can name its successor, so a follower that receives the command first
+/// requests leadership for itself. The caller's credentials therefore never leave this server.
 /// </summary>
 internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 {

@@ -6,7 +6,6 @@ using Coordination.Server.Diagnostics;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The metrics that an ensemble member adds to the <see cref="ServerStatus"/>.</summary>
 internal static class EnsembleMetrics
 {
     public static void Add(MetricList metrics, ZabPeer peer, ReplicationLatency latency)

@@ -3,8 +3,8 @@ using Coordination.Server.Statistics;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Copies live figures into immutable metrics.</summary>
-/// <param name="now">Monotonic milliseconds, which move the window of recent percentiles.</param>
+/// <summary>Copies live statistics into immutable metrics.</summary>
+/// <param name="now">The monotonic time in milliseconds, which advances the window of recent percentiles.</param>
 internal sealed class MetricList(long now)
 {
     private static readonly double[] MntrShares = [0.5, 0.95, 0.99, 0.999];

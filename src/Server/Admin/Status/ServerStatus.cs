@@ -32,7 +32,7 @@ internal sealed record ServerStatus
     /// <summary>Why the server cannot commit a write now, or null if it can.</summary>
     public required string? NotReadyReason { get; init; }
 
-    /// <summary>What the server measures, under Apache's names. A figure that it does not measure is absent, never zero.</summary>
+    /// <summary>The metrics under Apache's names. A metric that the server does not measure is absent, never zero.</summary>
     public required ImmutableArray<Metric> Metrics { get; init; }
 
     /// <summary>The value of a number that has no key, or null if the server does not report it.</summary>
@@ -42,10 +42,10 @@ internal sealed record ServerStatus
         where T : Metric => Metrics.Where(metric => metric.Name == name).OfType<T>();
 }
 
-/// <summary>One figure of a <see cref="ServerStatus"/>.</summary>
+/// <summary>One metric of a <see cref="ServerStatus"/>.</summary>
 internal abstract record Metric(string Name)
 {
-    /// <summary>The member id or the namespace that the figure belongs to, or null if it describes the whole server.</summary>
+    /// <summary>The member id or the namespace that the metric belongs to, or null if it describes the whole server.</summary>
     public string? Key { get; init; }
 }
 

@@ -8,7 +8,9 @@ using Coordination.Server.Runtime.Clients;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Takes the <see cref="ServerStatus"/>. It runs on the event loop, so it only copies counters and never walks the tree.</summary>
+/// <summary>
+/// Creates the <see cref="ServerStatus"/>. It runs on the event loop, so it only copies counters and never walks the tree.
+/// </summary>
 internal static class StatusCollector
 {
     /// <summary>A server whose fsync has run for this long is not ready, because no write can commit until the fsync ends.</summary>
@@ -31,7 +33,7 @@ internal static class StatusCollector
         if (server.Options.Admin.IsOn)
             metrics.Gauge("admin_users", server.Options.Admin.Users.Count);
 
-        // A server that has failed takes no snapshot. The Prometheus endpoint reports 1 for it.
+        // A failed server provides no status, so this value is always 0 here. The Prometheus endpoint reports 1 after a failure.
         metrics.Counter("unrecoverable_error_count", 0);
         AddTree(metrics, server);
         AddConnections(metrics, server, traffic);

@@ -104,7 +104,7 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
     {
         try
         {
-            // This blocks the caller, which therefore could not advance a manual clock.
+            // The wait blocks the caller, which then could not advance a manual clock, so it uses the system clock.
             return source.GetAsync().WaitAsync(Timeout, TimeProvider.System).GetAwaiter().GetResult();
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)

@@ -18,7 +18,6 @@ internal sealed class DumpLine : IDisposable
     private readonly TextWriter _output;
     private readonly Utf8JsonWriter? _json;
 
-    /// <summary>Creates a writer of text lines, or of JSON lines if <paramref name="asJson"/> is true.</summary>
     public DumpLine(TextWriter output, bool asJson)
     {
         _output = output;
@@ -70,7 +69,6 @@ internal sealed class DumpLine : IDisposable
         return Say(name, isDate ? DateTimeOffset.FromUnixTimeMilliseconds(value).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture) : $"{value}");
     }
 
-    /// <summary>The data of a znode.</summary>
     public DumpLine AddData(byte[]? data)
     {
         if (data is null)
@@ -102,7 +100,6 @@ internal sealed class DumpLine : IDisposable
         return Say(name, $"[{string.Join(' ', values.Select(Quoted))}]");
     }
 
-    /// <summary>Writes the line.</summary>
     public void End()
     {
         if (_json is null)

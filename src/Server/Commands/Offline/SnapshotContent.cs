@@ -15,19 +15,14 @@ internal readonly record struct SnapshotZnode(string Path, byte[]? Data, long Ac
 /// </summary>
 internal sealed class SnapshotContent
 {
-    /// <summary>Receives each session.</summary>
     public Action<long, int>? Session { get; init; }
 
-    /// <summary>Receives each entry of the ACL table.</summary>
     public Action<long, IReadOnlyList<Acl>>? AccessList { get; init; }
 
-    /// <summary>Receives each znode, parents before their children.</summary>
     public Action<SnapshotZnode>? Znode { get; init; }
 
-    /// <summary>The number of sessions read.</summary>
     public int Sessions { get; private set; }
 
-    /// <summary>The number of znodes read.</summary>
     public long Znodes { get; private set; }
 
     /// <summary>Reads the whole snapshot and checks its checksums.</summary>

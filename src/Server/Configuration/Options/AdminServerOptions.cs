@@ -3,8 +3,8 @@ using System.Net;
 namespace Coordination.Server;
 
 /// <summary>
-/// The AdminServer: Apache ZooKeeper's HTTP commands, and the probes <c>/health/live</c> and <c>/health/ready</c>. It has a listener of
-/// its own and does not use the application's Kestrel. It is off until you set <see cref="Port"/> or <see cref="Enabled"/>.
+/// The AdminServer: Apache ZooKeeper's HTTP commands, and the probes <c>/health/live</c> and <c>/health/ready</c>. It has its own listener
+/// and does not use the application's Kestrel. It is off until you set <see cref="Port"/> or <see cref="Enabled"/>.
 /// </summary>
 public sealed class AdminServerOptions
 {
@@ -43,8 +43,8 @@ public sealed class AdminServerOptions
     public bool RequireClientCertificate { get; set; }
 
     /// <summary>
-    /// Who may run the commands that need authorization (<c>coordination.adminUsers</c>). Each entry is <c>super</c> for the superuser,
-    /// <c>digest:user:hash</c> or <c>x509:subject</c>.
+    /// The users that can run the commands that need authorization (<c>coordination.adminUsers</c>). Each entry is <c>super</c> for the
+    /// superuser, <c>digest:user:hash</c> or <c>x509:subject</c>.
     /// </summary>
     /// <value>Empty admits the superuser and every identity that has all permissions on <c>/</c>. Default: empty.</value>
     public IReadOnlyList<string> Users { get; set; } = [];

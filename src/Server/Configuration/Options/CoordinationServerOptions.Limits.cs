@@ -3,7 +3,6 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server;
 
-/// <content>Limits on clients.</content>
 public sealed partial class CoordinationServerOptions
 {
     /// <summary>The maximum number of connections per client address (<c>maxClientCnxns</c>).</summary>
@@ -90,8 +89,8 @@ public sealed partial class CoordinationServerOptions
     public int LargeRequestMaxBytes { get; set; } = 100 << 20;
 
     /// <summary>
-    /// The memory that the server plans with (<c>coordination.memoryLimitInKb</c>). The tree can use about a third of it, and writes that
-    /// would grow the tree further are rejected with error -119. The limits of the buffers are also derived from it.
+    /// The server's memory budget (<c>coordination.memoryLimitInKb</c>). The tree can use about a third of it, and writes that would grow
+    /// the tree further are rejected with error -119. The limits of the buffers are also derived from it.
     /// </summary>
     /// <value>
     /// At least 1 MiB, 0 for no limit, or null for the memory that .NET can use: the GC heap limit, 75% of a container's limit, or the
@@ -99,7 +98,7 @@ public sealed partial class CoordinationServerOptions
     /// </value>
     public long? MemoryLimit { get; set; }
 
-    /// <summary>The memory limit in force, divided between the tree and the buffers.</summary>
+    /// <summary>The effective memory limit, divided between the tree and the buffers.</summary>
     internal MemoryBudget MemoryBudget =>
         new((MemoryLimit ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) is > 0 and var limit ? limit : long.MaxValue, MaxRequestSize);
 
@@ -107,6 +106,6 @@ public sealed partial class CoordinationServerOptions
     /// <value>The token bucket settings. Default: no throttle.</value>
     public ConnectionThrottleOptions ConnectionThrottle { get; } = new();
 
-    /// <summary>Whether <see cref="MaxRequestSize"/> comes from a source that Apache ZooKeeper reads but takes no limit from.</summary>
+    /// <summary>Whether <see cref="MaxRequestSize"/> was set in a way that Apache ZooKeeper ignores, such as in <c>zoo.cfg</c>.</summary>
     internal bool ApacheIgnoresMaxRequestSize { get; set; }
 }

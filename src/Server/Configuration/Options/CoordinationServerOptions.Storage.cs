@@ -2,7 +2,6 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server;
 
-/// <content>Storage settings.</content>
 public sealed partial class CoordinationServerOptions
 {
     /// <summary>

@@ -2,7 +2,6 @@ using Coordination.Server.Configuration;
 
 namespace Coordination.Server;
 
-/// <content>Validation.</content>
 public sealed partial class CoordinationServerOptions
 {
     /// <summary>Checks that all values are in range and consistent with each other.</summary>
@@ -17,7 +16,7 @@ public sealed partial class CoordinationServerOptions
                 report.Refuse($"{setting.Key} is {value} but must be {setting.Range}");
         }
 
-        // The consistency rules compute with the values, so they need them in range.
+        // The consistency checks calculate with the values, so the values must be in range first.
         report.ThrowIfRefused();
         CheckConsistency(report);
         report.ThrowIfRefused();

@@ -1,6 +1,5 @@
 namespace Coordination.Server;
 
-/// <content>Container znodes, TTL znodes, quotas and reconfiguration.</content>
 public sealed partial class CoordinationServerOptions
 {
     /// <summary>

@@ -75,9 +75,7 @@ public sealed partial class CoordinationServerOptions
     /// <value>Default: no members, so the server is standalone.</value>
     public EnsembleOptions Ensemble { get; } = new();
 
-    /// <summary>
-    /// The host name that <see cref="ListenAddress"/> was given as, or null. A member resolves it again until it names this machine.
-    /// </summary>
+    /// <summary>The host name behind <see cref="ListenAddress"/>, or null. A member retries it until it resolves to this machine.</summary>
     internal string? ListenHost { get; set; }
 
     /// <summary>Warnings for the operator that arose while the options were read.</summary>
@@ -92,7 +90,7 @@ public sealed partial class CoordinationServerOptions
     public PrometheusOptions Prometheus { get; } = new();
 
     /// <summary>
-    /// The latency from which a request is logged as a warning, with its operation, path, session and client address
+    /// The latency at or above which a request is logged as a warning, with its operation, path, session and client address
     /// (<c>coordination.slowRequestThreshold</c>). At most ten requests are logged in 10 seconds, and the rest are counted.
     /// </summary>
     /// <value>Zero to 24 days. Default: zero, which turns the log off.</value>

@@ -114,8 +114,8 @@ public sealed class EnsembleOptions
     public long MaxLogForLagging { get; set; } = 1L << 30;
 
     /// <summary>
-    /// How many sets of damaged or diverged files the quarantine folder takes (<c>coordination.quarantineLimit</c>). When it is full, a member
-    /// that needs repair stays out of the ensemble.
+    /// The maximum number of sets of damaged or diverged files in the quarantine folder (<c>coordination.quarantineLimit</c>). When the
+    /// folder is full, a member that needs repair does not join the ensemble.
     /// </summary>
     /// <value>0 to 1000. Default: 3.</value>
     public int QuarantineLimit { get; set; } = 3;
@@ -161,13 +161,15 @@ public sealed class EnsembleOptions
     /// <summary>The <c>zoo.cfg</c> that contains or names the member list, or null if there is none.</summary>
     internal string? ConfigurationFile { get; set; }
 
-    /// <summary>Whether a <c>zoo.cfg</c> supplies only the first voters, and the addresses (<c>coordination.membersInDataDir</c>).</summary>
+    /// <summary>Whether <c>zoo.cfg</c> supplies only the initial voters and the addresses (<c>coordination.membersInDataDir</c>).</summary>
     internal bool MembersInDataDirectory { get; set; }
 
-    /// <summary>Whether empty members found an ensemble if all voters are empty (<c>coordination.bootstrapWhenAllEmpty</c>).</summary>
+    /// <summary>
+    /// Whether members without data form a new ensemble if no voter has data (<c>coordination.bootstrapWhenAllEmpty</c>).
+    /// </summary>
     internal bool BootstrapsWhenAllEmpty { get; set; }
 
-    /// <summary>The <c>zoo.cfg</c> that decides the member list, or null if the data directory does.</summary>
+    /// <summary>The <c>zoo.cfg</c> that determines the member list, or null if the data directory determines it.</summary>
     internal string? ListFile => MembersInDataDirectory ? null : ConfigurationFile;
 
     /// <summary>Whether this start discards the list stored in the data directory.</summary>

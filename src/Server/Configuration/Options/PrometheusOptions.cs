@@ -3,8 +3,8 @@ using System.Net;
 namespace Coordination.Server;
 
 /// <summary>
-/// The Prometheus endpoint <c>/metrics</c>, with Apache ZooKeeper's metric names. It has a listener of its own, without TLS or
-/// authentication. It is off until you set <see cref="Port"/> or <see cref="Enabled"/>.
+/// The Prometheus endpoint <c>/metrics</c>, with Apache ZooKeeper's metric names. It has its own listener, without TLS or authentication.
+/// It is off until you set <see cref="Port"/> or <see cref="Enabled"/>.
 /// </summary>
 public sealed class PrometheusOptions
 {
@@ -24,6 +24,6 @@ public sealed class PrometheusOptions
 
     internal int EffectivePort => Port ?? 7000;
 
-    /// <summary>The value of <c>metricsProvider.className</c> if it names a Java class that this server cannot replace.</summary>
+    /// <summary>The value of <c>metricsProvider.className</c> if it names an unsupported Java class.</summary>
     internal string? UnknownProvider { get; set; }
 }

@@ -77,7 +77,7 @@ public sealed class QuorumTlsOptions
     /// <summary>Whether TLS is used in either direction. Apache starts with port unification and no certificate, and serves plaintext.</summary>
     internal bool IsOn => Enabled || (PortUnification && HasCertificate);
 
-    /// <summary>Returns these certificates as options for the AdminServer, which shares them in Apache ZooKeeper.</summary>
+    /// <summary>Returns TLS options for the AdminServer, which uses the quorum certificates as in Apache ZooKeeper.</summary>
     internal ServerTlsOptions ForHttps(bool needClientAuth) => Common.ForListener(needClientAuth ? ClientCertificates.Need : ClientCertificates.None);
 
     /// <summary>Returns the reasons why a member cannot use TLS with these settings.</summary>

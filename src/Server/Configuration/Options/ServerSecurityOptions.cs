@@ -74,10 +74,9 @@ public sealed class ServerSecurityOptions
     /// <summary>Whether to create <see cref="EnsembleSecretFile"/> with a random secret if it does not exist.</summary>
     public bool CreateEnsembleSecret { get; set; }
 
-    /// <summary>The remaining SASL settings.</summary>
     internal SaslOptions Sasl { get; } = new();
 
-    /// <summary>Makes the server create a secret in its data directory, where the next start finds it.</summary>
+    /// <summary>Makes the server create a secret in its data directory and reuse it at later starts.</summary>
     internal void KeepOwnSecret(string dataDirectory)
     {
         EnsembleSecretFile = Path.Combine(dataDirectory, "ensemble.secret");

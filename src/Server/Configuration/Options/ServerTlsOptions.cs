@@ -139,7 +139,7 @@ public sealed class ServerTlsOptions
 
     internal bool ChecksClientAddress => VerifyClientAddress && VerifyNames;
 
-    /// <summary>Whether outgoing connections use these options too, so that the trust store is always needed.</summary>
+    /// <summary>Whether outgoing connections also use these options, in which case the trust store is always required.</summary>
     internal bool ValidatesServers { get; set; }
 
     internal bool HasSupportedProtocols => Protocols is SslProtocols.Tls12 or SslProtocols.Tls13 or (SslProtocols.Tls12 | SslProtocols.Tls13);

@@ -81,7 +81,6 @@ internal sealed class JaasConfiguration
 
         public string Need() => Next() ?? throw Malformed("unexpected end of file");
 
-        /// <summary>Returns the next word, or null at the end.</summary>
         public string? Next()
         {
             SkipSpace();

@@ -24,7 +24,6 @@ internal sealed class JaasLoginModule(string section, string name, string where,
 
     private Dictionary<string, string> Options => options;
 
-    /// <summary>Returns an option, or null if the module does not set it.</summary>
     public string? this[string key] => options.GetValueOrDefault(key);
 
     /// <summary>Collects the <c>user_NAME="password"</c> options of a section.</summary>

@@ -28,7 +28,7 @@ internal sealed partial class JavaPattern
         _at = _ignoresCase ? IgnoreCase.Length : 0;
     }
 
-    /// <summary>Whether both dialects agree on what a character and a line of this text are. Patterns apply only to such text.</summary>
+    /// <summary>Whether Java and .NET agree on the character and line boundaries of this text. Patterns apply only to such text.</summary>
     public static bool IsPlain(string text) =>
         !text.Any(static character => char.IsSurrogate(character) || character is '\n' or '\r' or '\u0085' or '\u2028' or '\u2029');
 
@@ -37,7 +37,7 @@ internal sealed partial class JavaPattern
     /// <exception cref="FormatException">The pattern is invalid or unsupported.</exception>
     public static Regex Compile(string pattern, bool isWhole)
     {
-        // The limit also bounds the depth of the recursion.
+        // The length limit also bounds the depth of the recursion.
         if (pattern.Length > MaxLength)
             throw new FormatException($"its regular expression is longer than {MaxLength} characters");
 
@@ -138,7 +138,7 @@ internal sealed partial class JavaPattern
         if (opening is "(?=" or "(?!")
             return content.Contains('(', StringComparison.Ordinal) ? throw Unsupported() : $"{opening}{content})";
 
-        // The dialects end a loop differently after an empty pass, and keep different captures from its earlier passes.
+        // Java and .NET end a loop differently after an empty match, and keep different captures from earlier repetitions.
         string? quantifier = Take(Quantifier())?.Value;
         if (quantifier is [not '?', ..] && (content.Contains('(', StringComparison.Ordinal) || Create(content).IsMatch("")))
             throw new FormatException("a repeated group must not contain another group or match the empty string");

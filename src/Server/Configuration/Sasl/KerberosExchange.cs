@@ -12,7 +12,7 @@ namespace Coordination.Server.Configuration;
 /// <param name="names">Maps the client's principal to its id.</param>
 internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, KerberosNameRules names) : SaslExchange
 {
-    /// <summary>Above the largest ticket that Active Directory issues.</summary>
+    /// <summary>The limit exceeds the largest ticket that Active Directory issues.</summary>
     private const int MaxToken = 64 << 10;
     private const byte NoSecurityLayer = 1;
 
@@ -64,7 +64,7 @@ internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, Ker
         _context = accept();
         byte[]? proof = _context.GetOutgoingBlob(token, out NegotiateAuthenticationStatusCode status);
 
-        // Kerberos completes in one step. Demanding that also excludes NTLM, which the system library may support.
+        // Kerberos completes in one step. Requiring that also excludes NTLM, which the system library may support.
         if (status != NegotiateAuthenticationStatusCode.Completed)
             return Fail($"the ticket was rejected ({status}); check the key table, the service principal and both clocks");
         if (proof is null or [])

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>Reads the names in Kerberos's files. The system library reads the keys.</summary>
+/// <summary>Reads principals and realms from keytabs and <c>krb5.conf</c>. The system library reads the keys.</summary>
 internal static class KerberosFiles
 {
     private const int MaxKeyTableLength = 16 << 20;

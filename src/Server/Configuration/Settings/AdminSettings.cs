@@ -5,14 +5,12 @@ using Coordination.Server.Operations;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings of the AdminServer and the Prometheus endpoint.</summary>
 internal static class AdminSettings
 {
     private const string PrometheusProvider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
     private const string DefaultProvider = "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider";
     private const string NullProvider = "org.apache.zookeeper.metrics.impl.NullMetricsProvider";
 
-    /// <summary>The settings, as the documentation groups them.</summary>
     public static SettingGroup Http { get; } = new("HTTP",
     [
         Setting.Switch("admin.enableServer", o => o.Admin.IsOn, (o, v) => o.Admin.Enabled = v,

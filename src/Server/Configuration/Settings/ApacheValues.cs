@@ -1,12 +1,14 @@
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// What Apache ZooKeeper makes of invalid values. Its file parser rejects them, but it reads most settings as Java system properties,
-/// where an unreadable number means the default and an unreadable switch means false.
+/// Reproduces how Apache ZooKeeper treats invalid values. Its file parser rejects them, but it reads most settings as Java system
+/// properties, where an invalid number means the default and an invalid switch means false.
 /// </summary>
 internal static class ApacheValues
 {
-    /// <summary>The groups that Apache reads leniently. Security settings are absent: a typo there must not turn a protection off.</summary>
+    /// <summary>
+    /// The groups that Apache reads leniently. Security settings are excluded, so that a typo cannot disable a protection.
+    /// </summary>
     private static readonly SettingGroup[] Lenient =
     [
         ClientSettings.Sessions, ClientSettings.Limits, DataSettings.Directories, DataSettings.Log, DataSettings.Snapshots,
@@ -16,7 +18,7 @@ internal static class ApacheValues
     /// <summary>Whether a comment or quotes can be removed from a value. Free text keeps them, because it can be a password.</summary>
     public static bool AllowsComment(ServerSetting setting, string value) => setting.Key switch
     {
-        // Apache stays safe unless it reads exactly `yes` or `no`, so removing a comment would turn the protection off.
+        // Apache keeps these protections on unless the value is exactly `yes` or `no`, so removing a comment would turn them off.
         "skipACL" or "forceSync" => false,
         "4lw.commands.whitelist" or "enforce.auth.schemes" => true,
         _ => !setting.Accepts(value),

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings for the client port, session timeouts and client limits.</summary>
 internal static class ClientSettings
 {
     public static SettingGroup Listening { get; } = new("Listening",

@@ -1,6 +1,5 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings for directories, the transaction log, snapshots, disk space and memory.</summary>
 internal static class DataSettings
 {
     public static SettingGroup Directories { get; } = new("Directories",
@@ -28,7 +27,7 @@ internal static class DataSettings
         Setting.Number("preAllocSize", "KiB", (0, 4 << 20), o => o.LogPreallocation >> 10, (o, v) => o.LogPreallocation = v << 10,
             "The amount by which a log file grows at a time."),
 
-        // Apache calls fsync unless it reads exactly `no`. A file with `false` has had durable writes, and must keep them.
+        // Apache calls fsync unless the value is exactly `no`. A server with `false` has had durable writes and must keep them.
         Setting.Switch("forceSync", o => o.ForceSync, (o, v) => o.ForceSync = v,
             "Whether to fsync each write before acknowledging it. With `no`, acknowledged writes can be lost if the machine fails, and "
             + "the server logs a warning at every start.")

@@ -5,7 +5,7 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Decides which path a value means. Java keeps a trailing comment and quotes, drops single backslashes and reads UTF-8 as ISO 8859-1, so
+/// Resolves the path in a setting. Java keeps a trailing comment and quotes, drops single backslashes and reads UTF-8 as ISO 8859-1, so
 /// Apache ZooKeeper can store its data under an unintended name. If it has, the server must keep using that directory.
 /// </summary>
 internal static partial class PathValue
@@ -59,8 +59,8 @@ internal static partial class PathValue
     }
 
     /// <summary>
-    /// Reports the paths that contain a variable of a shell or a template. Such a data directory would be created under its literal name,
-    /// and the server would serve an empty tree. One that a server has already used stays in use.
+    /// Reports paths that contain an unexpanded shell or template variable. Such a data directory would be created under its literal name,
+    /// and the server would serve an empty tree. A directory that a server has already used is still accepted.
     /// </summary>
     public static void CheckVariables(CoordinationServerOptions options, ConfigurationReport report)
     {
@@ -123,7 +123,7 @@ internal static partial class PathValue
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The directory exists and can hold data. Opening it reports the failure.
+            // The directory exists and may hold data. The error is reported later, when the server opens it.
             return true;
         }
     }

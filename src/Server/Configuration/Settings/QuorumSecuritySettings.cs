@@ -1,9 +1,7 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings of TLS and SASL between members.</summary>
 internal static class QuorumSecuritySettings
 {
-    /// <summary>The settings, as the documentation groups them.</summary>
     public static SettingGroup Members { get; } = new("Security between members",
     [
         Setting.Switch("sslQuorum", o => o.QuorumTls.Enabled, (o, v) => o.QuorumTls.Enabled = v,
@@ -29,7 +27,9 @@ internal static class QuorumSecuritySettings
     ])
     { Check = static (options, report) => Check(options, report, options.Ensemble.Members is not null || options.Ensemble.Servers.Count > 1) };
 
-    /// <summary>Reports what is wrong or has no effect. A standalone server has no peers, so it needs no certificate or credential.</summary>
+    /// <summary>
+    /// Reports invalid or ineffective settings. A standalone server has no peers, so it needs no certificate or credential.
+    /// </summary>
     public static void Check(CoordinationServerOptions options, ConfigurationReport report, bool isMember)
     {
         CheckTls(options, report, isMember);
@@ -87,7 +87,7 @@ internal static class QuorumSecuritySettings
             (o, v) => o.QuorumTls.VerifyIncomingHostNames = v, "`no` skips that check for incoming connections."),
     ];
 
-    /// <summary>Leaves a bad value to <see cref="Check"/>, because it must stop the start only if TLS turns out to be on.</summary>
+    /// <summary>Defers an invalid value to <see cref="Check"/>, because it must prevent the start only if TLS is on.</summary>
     private static ServerSetting Deferred(ServerSetting setting) => setting with
     {
         Accepts = static _ => true,

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings for client authentication and superusers.</summary>
 internal static class SecuritySettings
 {
     private const string Package = "org.apache.zookeeper.server.auth.";

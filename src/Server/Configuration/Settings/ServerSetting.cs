@@ -27,7 +27,7 @@ internal sealed record ServerSetting
     /// <summary>The description in the documentation.</summary>
     public required string Meaning { get; init; }
 
-    /// <summary>The default in words, if the formatted value would not explain it.</summary>
+    /// <summary>A description of the default, if the formatted value would not explain it.</summary>
     public string? Default { get; init; }
 
     /// <summary>Whether a text is an allowed value.</summary>
@@ -36,13 +36,11 @@ internal sealed record ServerSetting
     /// <summary>Sets the option from an accepted value.</summary>
     public required Action<CoordinationServerOptions, string> Apply { get; init; }
 
-    /// <summary>Formats the value in force as in <c>zoo.cfg</c>.</summary>
+    /// <summary>Formats the effective value as in <c>zoo.cfg</c>.</summary>
     public required Func<CoordinationServerOptions, string> Show { get; init; }
 
-    /// <summary>The key and its aliases.</summary>
     public IEnumerable<string> Names => Aliases.Prepend(Key);
 
-    /// <summary>Returns the name of the environment variable for a key.</summary>
     public static string EnvironmentName(string key) => EnvironmentPrefix + key.Replace('.', '_').ToUpperInvariant();
 }
 

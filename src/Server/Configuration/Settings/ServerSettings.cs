@@ -1,9 +1,9 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>All settings: those that work, those that refuse to start, and those that say nothing to this server.</summary>
+/// <summary>All known settings: supported, refused at startup, and ignored.</summary>
 internal static class ServerSettings
 {
-    /// <summary>What takes effect, as the documentation groups it.</summary>
+    /// <summary>The supported settings, grouped as in the documentation.</summary>
     public static IReadOnlyList<SettingGroup> Groups { get; } =
     [
         DataSettings.Directories,
@@ -28,7 +28,6 @@ internal static class ServerSettings
         OperationSettings.Measurement,
     ];
 
-    /// <summary>What takes effect.</summary>
     public static IReadOnlyList<ServerSetting> Supported { get; } = [.. Groups.SelectMany(static group => group.Settings)];
 
     private static readonly Dictionary<string, ServerSetting> ByKey = Supported
@@ -38,17 +37,17 @@ internal static class ServerSettings
     /// <summary>Finds a setting by its key, with or without the prefix <c>zookeeper.</c>.</summary>
     public static ServerSetting? Find(string key) => ByKey.GetValueOrDefault(Plain(key));
 
-    /// <summary>The key as it is written in <c>zoo.cfg</c>, where upper and lower case may have been lost; the text itself if there is none.</summary>
+    /// <summary>Finds a key regardless of case and returns its spelling in <c>zoo.cfg</c>. An unknown key only loses its prefix.</summary>
     public static string SpellingOf(string key)
     {
         string plain = Plain(key);
         return ByKey.Keys.FirstOrDefault(name => name.Equals(plain, StringComparison.OrdinalIgnoreCase)) ?? plain;
     }
 
-    /// <summary>What keeps the server from starting if it is asked for; null for all else.</summary>
+    /// <summary>Finds a key that prevents the start, or returns null.</summary>
     public static UnsupportedSetting? FindRefused(string key) => Find(RefusedSettings.Table, key);
 
-    /// <summary>What has no effect; null for all else.</summary>
+    /// <summary>Finds a key that has no effect, or returns null.</summary>
     public static UnsupportedSetting? FindIgnored(string key) => Find(IgnoredSettings.Table, key);
 
     /// <summary>The key without Apache's prefix for system properties.</summary>

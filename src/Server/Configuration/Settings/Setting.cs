@@ -2,7 +2,6 @@ using System.Globalization;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>Creates the common kinds of settings.</summary>
 internal static class Setting
 {
     /// <summary>A whole number, decimal or hexadecimal.</summary>
@@ -61,7 +60,6 @@ internal static class Setting
             Show = options => get(options) ? "yes" : "no",
         };
 
-    /// <summary>A non-empty string.</summary>
     public static ServerSetting Text(
         string key, Func<CoordinationServerOptions, string?> get, Action<CoordinationServerOptions, string> set, string meaning) => new()
         {

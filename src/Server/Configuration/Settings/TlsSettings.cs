@@ -3,7 +3,6 @@ using System.Security.Authentication;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The TLS settings of the client ports.</summary>
 internal static class TlsSettings
 {
     private const string X509Provider = "org.apache.zookeeper.server.auth.X509AuthenticationProvider";

@@ -9,7 +9,7 @@ namespace Coordination.Server.Configuration;
 /// </param>
 internal sealed record UnsupportedSetting(string Pattern, string Reason, string Harmless = "")
 {
-    /// <summary>For a refused key, when it stops the start. Null means always.</summary>
+    /// <summary>The condition under which a refused key prevents the start. Null means always.</summary>
     public RefusalCondition? Condition { get; init; }
 
     /// <summary>Whether the pattern matches a key without the prefix <c>zookeeper.</c>.</summary>

@@ -1,6 +1,5 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings for containers, TTL znodes, quotas and reconfiguration.</summary>
 internal static class ZnodeSettings
 {
     public static SettingGroup Znodes { get; } = new("Znodes",

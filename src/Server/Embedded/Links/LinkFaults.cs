@@ -45,7 +45,6 @@ internal sealed class LinkFaults
         }
     }
 
-    /// <summary>Reports that the reply was dropped.</summary>
     public void ReplyIsLost()
     {
         lock (_gate)

@@ -16,7 +16,6 @@ internal sealed class LinkPort : IDisposable
     private Task _accepting = Task.CompletedTask;
     private bool _isDisposed;
 
-    /// <summary>Listens on a free port.</summary>
     public LinkPort(IPEndPoint target, LinkFaults faults)
     {
         _target = target;
@@ -25,7 +24,6 @@ internal sealed class LinkPort : IDisposable
         Listen();
     }
 
-    /// <summary>The port that clients connect to.</summary>
     public int Port => _port.Port;
 
     /// <summary>Starts listening, unless the port already does.</summary>
