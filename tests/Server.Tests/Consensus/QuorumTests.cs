@@ -169,7 +169,7 @@ public sealed class QuorumTests
         tally.Add(1);
         tally.Add(4);
         if (tally.IsDecided || quorum.HighestHeld(reached) != new Zxid(3))
-            Assert.Fail("two of five are no quorum, and three have reached 3");
+            Assert.Fail("Two of five voters are not a quorum, and three have reached 3.");
     }
 
     private static long[] Ids(int[] steps)

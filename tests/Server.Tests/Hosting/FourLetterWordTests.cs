@@ -73,7 +73,7 @@ public sealed partial class FourLetterWordTests : IDisposable
         string text = await AskAsync(server, "conf");
 
         Match sizes = Regex.Match(text, @"dataDirSize=(?<all>\d+)\n.*\ndataLogSize=\k<all>\n", RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(5));
-        Assert.True(sizes.Success, "In one directory both sizes are that of all files.");
+        Assert.True(sizes.Success, "With one directory, both sizes must cover all files.");
         Assert.StartsWith($"clientPort={server.Endpoint.Port}\nsecureClientPort=-1\ndataDir={_directory.Path}/version-2\n", text, StringComparison.Ordinal);
         Assert.EndsWith("\ntickTime=200\nmaxClientCnxns=0\nminSessionTimeout=400\nmaxSessionTimeout=60000\nclientPortListenBacklog=-1\nserverId=0\n", text, StringComparison.Ordinal);
     }

@@ -136,7 +136,7 @@ public sealed class OutsideLookTests : IDisposable
         });
         observer.Start();
         await Task.Factory.StartNew(observer.Join, TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        Assert.True(areBlocked, "The pool had other work.");
+        Assert.True(areBlocked, "The thread pool was not fully blocked.");
         Assert.True(isBack, string.Join('\n', server.Log));
         using RawClient client = await server.ConnectAsync();
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1])).Header.Error);

@@ -34,7 +34,7 @@ public sealed class EpollTests : IDisposable
                 return;
         }
 
-        Assert.Fail($"The number was not given out again in {Attempts} attempts.");
+        Assert.Fail($"The descriptor was not reused in {Attempts} attempts.");
     }
 
     private SafeFileHandle Create(string name) => File.OpenHandle(_directory.Combine(name), FileMode.Create, FileAccess.ReadWrite);

@@ -102,7 +102,7 @@ public sealed class LimitTests : IDisposable
         long start = Stopwatch.GetTimestamp();
         while (!server.Log.Any(line => line.StartsWith("202 ", StringComparison.Ordinal)))
         {
-            Assert.True(Stopwatch.GetElapsedTime(start) < Hang.Limit, "Nobody cut the slow client.");
+            Assert.True(Stopwatch.GetElapsedTime(start) < Hang.Limit, "The slow client was not disconnected.");
             Assert.Equal(ErrorCode.Ok, (await writer.CallAsync(OpCode.SetData, new SetDataRequest(path, [], -1))).Header.Error);
         }
 
@@ -157,7 +157,7 @@ public sealed class LimitTests : IDisposable
             }
             catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
             {
-                Assert.True(Stopwatch.GetElapsedTime(start) < Hang.Limit, "The room never came back.");
+                Assert.True(Stopwatch.GetElapsedTime(start) < Hang.Limit, "No connection slot became free.");
             }
         }
     }

@@ -27,7 +27,7 @@ public sealed class ChoreTests
         for (_driver.Now += 2 * Timeout; _driver.Replica.Statistics.SessionCount > 0; batches++)
         {
             Assert.InRange(batches, 0, Sessions);
-            Assert.True(_driver.Replica.NextTickAt <= _driver.Now, "what is left stays due");
+            Assert.True(_driver.Replica.NextTickAt <= _driver.Now, "The remaining sessions must still be due.");
             int before = _driver.Log.Count;
             _driver.Turn(_driver.Replica.Tick);
             Assert.InRange(_driver.Log.Skip(before).Sum(static entry => entry.Length), 1, 5 << 20);

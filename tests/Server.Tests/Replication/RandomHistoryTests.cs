@@ -144,6 +144,6 @@ public sealed class RandomHistoryTests
         // The digest planned for the last successful transaction matches the applied tree.
         Assert.Equal(driver.Transactions.Last(static transaction => transaction.Digest is not null).Digest, state.Tree.Digest);
         foreach (long owner in state.Tree.Indexes.SessionsWithEphemerals())
-            Assert.True(state.Sessions.TryGet(owner, out _), $"a ghost of session 0x{owner:x}");
+            Assert.True(state.Sessions.TryGet(owner, out _), $"An ephemeral outlived session 0x{owner:x}.");
     }
 }

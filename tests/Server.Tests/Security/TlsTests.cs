@@ -36,7 +36,7 @@ public sealed class TlsTests
         TestAuthority good = world.Authority;
         using TestAuthority other = new("CN=Test Root");
         Assert.False(await world.IsServedAsync(null), "without a certificate");
-        Assert.False(await world.IsServedAsync(other.Issue("CN=bob", use: TestAuthority.ClientUse)), "of another authority of the same name");
+        Assert.False(await world.IsServedAsync(other.Issue("CN=bob", use: TestAuthority.ClientUse)), "another issuer with the same name");
         Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse, from: -3, until: -1)), "expired");
         Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse, from: 1)), "not valid yet");
         Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ServerUse)), "for another use");
@@ -86,7 +86,7 @@ public sealed class TlsTests
         }
 
         using X509Certificate2 bob = issuer.Issue("CN=bob", use: TestAuthority.ClientUse);
-        Assert.False(await world.IsServedAsync(bob), "the chain is not shown, and nobody goes to fetch it");
+        Assert.False(await world.IsServedAsync(bob), "the server must not fetch a missing chain");
         using RawClient client = await RawClient.DialAsync(world.Secure);
         await client.BeginTlsAsync(world.OptionsOf(bob, chain: chain));
         Assert.NotEqual(0, (await client.HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false))).SessionId);
@@ -108,7 +108,7 @@ public sealed class TlsTests
     {
         await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.VerifyClientAddress = true);
         Assert.True(await world.IsServedAsync(world.Authority.Issue("CN=bob")));
-        Assert.False(await world.IsServedAsync(world.Authority.Issue("CN=127.0.0.1", static _ => { })), "a subject is no address");
+        Assert.False(await world.IsServedAsync(world.Authority.Issue("CN=127.0.0.1", static _ => { })), "a subject does not count as an address");
         Assert.False(await world.IsServedAsync(world.Authority.Issue("CN=bob", static request =>
         {
             SubjectAlternativeNameBuilder names = new();

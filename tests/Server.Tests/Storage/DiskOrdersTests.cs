@@ -256,7 +256,7 @@ public sealed class DiskOrdersTests
         private void Check(StorageEngine engine, EpochFiles epochs)
         {
             Assert.True(epochs.Accepted >= epochs.Current && epochs.Current >= engine.Last.Epoch);
-            Assert.True(epochs.Accepted >= _epochs.Accepted && epochs.Current >= _epochs.Current, $"seed {seed}: an epoch fell");
+            Assert.True(epochs.Accepted >= _epochs.Accepted && epochs.Current >= _epochs.Current, $"seed {seed}: an epoch decreased");
             List<Zxid> behind = [];
             engine.Recovery.Replay((zxid, _) => behind.Add(zxid));
             Zxid start = engine.Recovery.Snapshot?.Last ?? Zxid.Zero;

@@ -61,7 +61,7 @@ internal sealed class GoldenStates
         // Use read-ahead as a start with a large database does. The other tests have too little data to enable it.
         RecoveredState state = StateRebuild.Run(engine.Recovery, loadAhead: true, replayAhead: true, out _);
         long last = state.LastZxid.Value;
-        Assert.True(_states.TryGetValue(last, out UInt128 expected) && expected == Fingerprint(state), $"a state at 0x{last:x} that never was");
+        Assert.True(_states.TryGetValue(last, out UInt128 expected) && expected == Fingerprint(state), $"the state at 0x{last:x} never existed");
         _rebuilt[read] = last;
         return (last, engine.Recovery.Notes);
     }

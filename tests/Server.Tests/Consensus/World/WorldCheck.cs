@@ -121,7 +121,7 @@ internal sealed class WorldCheck(SmallWorld world)
     private void SentPromise(WorldPeer peer, LinkState state, in QuorumPacketView packet)
     {
         Zxid last = peer.Core!.IsTrusted ? peer.Disk.Last : Vote.Untrusted;
-        Assert.True(packet.Zxid == last || packet.Zxid == Zxid.Zero, $"{peer} says {packet.Zxid}");
+        Assert.True(packet.Zxid == last || packet.Zxid == Zxid.Zero, $"{peer} reports {packet.Zxid}");
         Assert.Equal(peer.Disk.AcceptedEpoch, state.Epoch);
         state.LearnerLast = packet.Zxid;
         _promised[peer.Sid] = state.Epoch;

@@ -35,7 +35,7 @@ public sealed class DumpTests
             long answered = other.SentBytes;
             other.Arrive(ping.WrittenSpan);
             server.Turn();
-            Assert.True(other.SentBytes > answered, "a turn with a slice serves others as well");
+            Assert.True(other.SentBytes > answered, "An iteration that sends a slice must serve other clients too.");
             Assert.InRange(asker.SentBytes - before, 0, Slice + 1024);
         }
 

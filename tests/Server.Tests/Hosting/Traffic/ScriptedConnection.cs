@@ -81,7 +81,7 @@ internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> 
 
     public override void Send(FrameBuffer output)
     {
-        Assert.False(IsSending, "nothing may be sent while the socket is full");
+        Assert.False(IsSending, "The server sent while the socket was full.");
         long count = Math.Min(Window, output.Length);
         Transcript?.Write(output.WrittenSpan);
         Window -= count;

@@ -112,7 +112,7 @@ internal sealed class TrafficDriver : IDisposable
         int turns = 0;
         for (; HasWaiting; turns++)
         {
-            Assert.True(turns < 100_000, "The turns never end.");
+            Assert.True(turns < 100_000, "The loop never becomes idle.");
             Turn();
         }
 

@@ -37,7 +37,7 @@ public sealed class UnreadTests
             Assert.InRange(server.Traffic.UnreadBytes, 0, 2 * Bound);
         }
 
-        Assert.True(deaf.Untaken > 0, "reading stops at the bound");
+        Assert.True(deaf.Untaken > 0, "The server must stop reading at the limit.");
         server.Advance(30 * Seconds - 1);
         Assert.False(deaf.IsCut);
         server.Advance(1);

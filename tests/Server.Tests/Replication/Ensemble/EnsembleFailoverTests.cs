@@ -77,7 +77,7 @@ public sealed class EnsembleFailoverTests
         }
 
         bool isDead = clients.Any(pair => pair.Client.Waiting < pair.Sent.Count);
-        Assert.True(isDead, "something is on its way");
+        Assert.True(isDead, "No request is in flight.");
         world.Crash(dead);
         world.Settle();
         Assert.Equal(CloseReason.None, idle.Closed);

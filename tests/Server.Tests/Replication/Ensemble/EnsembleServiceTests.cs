@@ -70,7 +70,7 @@ public sealed class EnsembleServiceTests
             {
                 Reply reply = client.Next();
                 Assert.Equal(xid, reply.Header.Xid);
-                Assert.True(reply.Zxid >= seen, "what a client is told never goes back");
+                Assert.True(reply.Zxid >= seen, "The zxid in replies must never decrease.");
                 seen = reply.Zxid;
                 if (reply is { Error: ErrorCode.Ok, Body.Length: ZnodeStat.Size })
                     Assert.Equal(version, reply.Read<SetDataResponse>().Stat.Version);
