@@ -12,7 +12,7 @@ public sealed class DeploymentTests : IDisposable
     private const string Tls = "secureClientPort=2281\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
         + "ssl.keyStore.location={home}/keys.p12\nssl.keyStore.password=p # w\nssl.trustStore.location={home}/roots.p12\n";
 
-    /// <summary>The name, the file, <c>JVMFLAGS</c>, the values in force, and a part of each warning.</summary>
+    /// <summary>Each case has a name, a <c>zoo.cfg</c>, <c>JVMFLAGS</c>, the expected settings, and part of each warning.</summary>
     private static readonly (string Name, string File, string Flags, string Values, string[] Warnings)[] Deployments =
     [
         ("sample file", Single + Limits + "#maxClientCnxns=60\n", "", "tickTime=2000|members=0", []),
@@ -104,7 +104,7 @@ public sealed class DeploymentTests : IDisposable
     [InlineData("metricsProvider.httpsPort=7443", "has no TLS")]
     [InlineData("enforce.auth.enabled=ture", "enforce.auth.enabled=ture is not allowed")]
     [InlineData("emulate353TTLNodes=true\nextendedTypesEnabled=true", "emulate353TTLNodes cannot be used")]
-    public void Setting_that_asks_for_missing_protection_or_risks_data_is_refused(string lines, string expected) =>
+    public void Setting_is_refused_if_ignoring_it_would_leave_the_server_unprotected_or_risk_data(string lines, string expected) =>
         Assert.Contains(expected, _files.Refusal($"{Single}{lines}\n"), StringComparison.Ordinal);
 
     [Fact]

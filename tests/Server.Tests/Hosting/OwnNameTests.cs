@@ -39,7 +39,7 @@ public sealed class OwnNameTests : IDisposable
             Assert.Equal("imok", await answer.ReadToEndAsync(Cancellation));
         }
 
-        // The server only tries to bind this address. It sends nothing to it.
+        // The server only tries to bind this address and never sends to it.
         _resolve = static () => Task.FromResult<IPAddress[]>([IPAddress.Parse("192.0.2.1")]);
         await WaitForLogAsync("it resolves to 192.0.2.1, which is not an address of this machine");
         Assert.False(await ServesAsync(late));
@@ -79,7 +79,7 @@ public sealed class OwnNameTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_start_waits_for_a_client_address_that_is_a_name_until_it_resolves_or_is_canceled(bool resolves)
+    public async Task Start_waits_until_the_client_host_name_resolves_or_the_start_is_canceled(bool resolves)
     {
         using CancellationTokenSource cancel = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<ServerHost> start = StartAsync(2, $";localhost:{_ports[4].Port}", cancel.Token);

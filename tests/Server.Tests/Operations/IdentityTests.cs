@@ -6,7 +6,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Operations;
 
-/// <summary>Server settings for authentication and identities.</summary>
 public sealed class IdentityTests
 {
     private const string Subject = "CN=bob,O=Example";
@@ -76,7 +75,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void A_certificates_subject_is_an_identity()
+    public void Certificate_subject_becomes_an_identity_of_the_client()
     {
         ReplicaDriver driver = With(new AccessRules { HasX509 = true });
         TestClient bob = driver.Connect(certificateSubject: Subject);

@@ -152,7 +152,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(ReleasesWithRepair))]
-    public async Task A_member_finishes_a_stored_repair_and_keeps_its_earlier_quarantine(string release)
+    public async Task Member_completes_a_recorded_pending_repair_and_keeps_its_earlier_quarantine(string release)
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "repair");
@@ -241,7 +241,9 @@ public sealed partial class ReleasedDataTests
         }
     }
 
-    /// <summary>The only change to the data of an ensemble is that the znode /zookeeper gets an identity if it has none.</summary>
+    /// <summary>
+    /// Opening an ensemble's data may change only one thing: the znode /zookeeper gets an ensemble identity if it has none.
+    /// </summary>
     private static async Task AssertMigratedTreeAsync(IReadOnlyList<string> recorded, CoordinationClient client)
     {
         const string Unset = "/zookeeper data=\"\" ";

@@ -41,7 +41,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Forty_creates_with_a_long_identity_are_refused_as_a_whole()
+    public void Multi_of_forty_creates_with_a_long_identity_is_refused_as_a_whole()
     {
         TestClient client = LongNamed(60_000);
         IReadOnlyList<MultiResult> results = client.MultiResults([.. Enumerable.Range(0, 40).Select(static i => Create($"/n{i}", Own))]);
@@ -64,14 +64,14 @@ public sealed class LongTransactionTests
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/n", new byte[1_000_000], acl: list).Error);
         Assert.Equal(ErrorCode.Ok, client.Create("/n", acl: list).Error);
 
-        // The ACLs are also blamed when they leave too little space for another operation.
+        // The error is also InvalidAcl if the ACLs leave too little space for another operation.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/m", list), new MultiOperation(OpCode.SetData, "/n", new byte[1_000_000]));
         Assert.Equal([ErrorCode.Ok, ErrorCode.InvalidAcl], results.Select(static result => result.Error));
         EverybodyReadsTheLog();
     }
 
     [Fact]
-    public void Twenty_thousand_small_creates_fit_unless_each_has_a_long_identity()
+    public void Multi_of_twenty_thousand_small_creates_fits_unless_each_has_a_long_identity()
     {
         TestClient client = LongNamed(1000);
         Assert.Contains(

@@ -64,7 +64,7 @@ public sealed class DiskOrdersTests
     }
 
     [Fact]
-    public void Entries_of_an_epoch_that_was_not_promised_are_never_written()
+    public void Entries_of_an_epoch_that_was_not_accepted_are_never_written()
     {
         SimulatedDisk disk = new();
         using StorageEngine engine = Open(disk);
@@ -171,7 +171,7 @@ public sealed class DiskOrdersTests
             }
         }
 
-        // Never snapshots a state before the oldest snapshot. Its logs may have been purged, and no real server is in such a state.
+        // Never snapshots a state older than the oldest snapshot. Its logs may be purged, and no real server does so.
         private void WriteSnapshot(StorageEngine engine, List<Zxid> history)
         {
             int oldest = history.FindIndex(zxid => zxid >= Oldest());
@@ -224,7 +224,7 @@ public sealed class DiskOrdersTests
                 work.Add(batch, []);
         }
 
-        // Truncates at a zxid that does not exist, or at one that a snapshot precedes.
+        // Truncates at a zxid that does not exist, or at a zxid that is not older than the oldest snapshot.
         private void Truncate(DiskWork work, List<Zxid> history)
         {
             if (_random.Next(3) == 0)
@@ -256,7 +256,7 @@ public sealed class DiskOrdersTests
         private void Check(StorageEngine engine, EpochFiles epochs)
         {
             Assert.True(epochs.Accepted >= epochs.Current && epochs.Current >= engine.Last.Epoch);
-            Assert.True(epochs.Accepted >= _epochs.Accepted && epochs.Current >= _epochs.Current, $"seed {seed}: an epoch fell");
+            Assert.True(epochs.Accepted >= _epochs.Accepted && epochs.Current >= _epochs.Current, $"seed {seed}: an epoch decreased");
             List<Zxid> behind = [];
             engine.Recovery.Replay((zxid, _) => behind.Add(zxid));
             Zxid start = engine.Recovery.Snapshot?.Last ?? Zxid.Zero;

@@ -4,7 +4,6 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How a server replies to election notifications in each of its states.</summary>
 public sealed class AnswerTests
 {
     [Theory]
@@ -60,7 +59,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void Leader_ignores_a_vote_from_an_earlier_round()
+    public void Leader_does_not_adopt_a_vote_from_an_earlier_round()
     {
         LeaderElection election = Settled(PeerState.Leading);
         election.Receive(3, Says(PeerState.Looking, Vote(3, epoch: 9, round: 2)), 0);
@@ -99,7 +98,9 @@ public sealed class AnswerTests
         Assert.Equal(7, Assert.Single(election.Outbox).Notification.Round);
     }
 
-    /// <summary>Server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.</summary>
+    /// <summary>
+    /// Creates the finished election of server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.
+    /// </summary>
     private static LeaderElection Settled(PeerState state)
     {
         LeaderElection election = Begun(1);

@@ -4,7 +4,6 @@ using static Coordination.Server.Tests.Consensus.Election.Ballots;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>How a looking server joins a leader that other servers have already elected.</summary>
 public sealed class EstablishedTests
 {
     [Fact]
@@ -87,13 +86,13 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Server_leads_on_the_votes_of_followers_only_if_they_are_from_its_round()
+    public void Server_becomes_leader_on_its_followers_votes_only_if_they_are_from_its_round()
     {
         LeaderElection election = Begun(2);
         election.Receive(1, Says(PeerState.Following, Vote(2)), 0);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
 
-        // After a restart, its former followers may still report it as their leader.
+        // After a server restarts, its former followers may still report it as their leader.
         election = Begun(2, Majority(3));
         election.Receive(1, Says(PeerState.Following, Vote(2, round: 7)), 0);
         election.Receive(3, Says(PeerState.Following, Vote(2, round: 7)), 0);
@@ -165,7 +164,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Non_member_reports_its_history_without_a_candidate_and_follows_the_leader()
+    public void Non_member_votes_for_no_candidate_but_reports_its_history_and_follows_the_leader()
     {
         LeaderElection election = Begun(9, counter: 5);
         Assert.Equal(Vote(long.MinValue, counter: 5), election.Current);

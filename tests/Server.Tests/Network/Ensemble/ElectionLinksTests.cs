@@ -4,7 +4,6 @@ using static Coordination.Server.Network.Ensemble.ElectionLinkActionKind;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Which election connections server 5 opens and keeps.</summary>
 public sealed class ElectionLinksTests
 {
     private static readonly HostPort Somewhere = new("10.0.0.1", 3888);
@@ -24,7 +23,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Message_to_the_own_id_is_dropped()
+    public void Message_to_the_servers_own_id_is_dropped()
     {
         _links.Send(5, Message(1));
         Assert.Empty(Take());
@@ -185,7 +184,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Lost_server_that_is_unreachable_is_retried_later()
+    public void Disconnected_server_that_cannot_be_reached_is_retried_later()
     {
         Connect(2, 77, Message(1));
         _links.Lost(2, 77);

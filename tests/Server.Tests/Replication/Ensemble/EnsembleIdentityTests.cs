@@ -5,7 +5,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>No client can erase the identity in <c>/zookeeper</c>, and a leader recovers one that was erased earlier.</summary>
+/// <summary>No client can erase the ensemble identity in <c>/zookeeper</c>, and a leader restores one that was erased earlier.</summary>
 public sealed class EnsembleIdentityTests
 {
     private const string Path = "/zookeeper";
@@ -14,7 +14,7 @@ public sealed class EnsembleIdentityTests
     private const string Other = "22222222222222222222222222222222";
 
     [Fact]
-    public void The_leader_rejects_every_write_to_the_identity()
+    public void Leader_rejects_every_client_write_to_the_ensemble_identity()
     {
         ScriptedEnsemble world = Start();
         foreach (TestClient client in (TestClient[])[world.Leader.Connect(), world.Followers[0].Connect()])
@@ -30,7 +30,7 @@ public sealed class EnsembleIdentityTests
     }
 
     [Fact]
-    public void A_standalone_server_neither_loses_nor_copies_an_identity()
+    public void Standalone_server_rejects_writes_that_would_set_or_erase_an_ensemble_identity()
     {
         ReplicaOptions options = new() { SessionIdSeedMilliseconds = 1 };
         Assert.Equal(ErrorCode.BadArguments, new ReplicaDriver(options).Connect().SetData(Path, Encoding.ASCII.GetBytes($"ensemble={Old}")).Error);
@@ -40,13 +40,16 @@ public sealed class EnsembleIdentityTests
         Assert.Equal(ErrorCode.BadArguments, new ReplicaDriver(options, restored).Connect().SetData(Path, [1]).Error);
     }
 
-    /// <summary>Release 0.1.1 and the clients read only version 1 as an identity, so a later version is neither foreign nor a restore.</summary>
+    /// <summary>
+    /// Release 0.1.1 and the clients treat only version 1 of the znode as an identity, so they do not mistake a later version for a foreign
+    /// or restored ensemble.
+    /// </summary>
     [Theory]
     [InlineData(Old, $"ensemble={Old}", "x")]
     [InlineData(Old, $"ensemble={Old}", "x", "")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other}")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other} zxid=500000001")]
-    public void The_leader_replaces_a_clients_value_with_the_identity(string expected, params string[] values)
+    public void Leader_restores_an_ensemble_identity_that_a_client_overwrote(string expected, params string[] values)
     {
         ScriptedEnsemble world = Start(values);
         AssertIdentity(world, expected, values.Length + 1);

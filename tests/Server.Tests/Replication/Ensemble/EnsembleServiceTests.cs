@@ -3,7 +3,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Client requests on a leader and its followers, without faults.</summary>
 public sealed class EnsembleServiceTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5, 6, 7, 8];
@@ -28,7 +27,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Replies_come_in_the_order_of_the_requests(int seed)
+    public void Replies_arrive_in_request_order(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient[] clients = [.. world.Members.Select(static member => member.Connect())];
@@ -71,7 +70,7 @@ public sealed class EnsembleServiceTests
             {
                 Reply reply = client.Next();
                 Assert.Equal(xid, reply.Header.Xid);
-                Assert.True(reply.Zxid >= seen, "what a client is told never goes back");
+                Assert.True(reply.Zxid >= seen, "The zxid in replies must never decrease.");
                 seen = reply.Zxid;
                 if (reply is { Error: ErrorCode.Ok, Body.Length: ZnodeStat.Size })
                     Assert.Equal(version, reply.Read<SetDataResponse>().Stat.Version);
@@ -124,7 +123,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void An_event_comes_before_any_reply_that_shows_the_change(int seed)
+    public void Watch_event_arrives_before_any_reply_that_shows_the_change(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient watching = world.Followers[0].Connect();
@@ -155,7 +154,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void A_sync_at_a_follower_shows_what_was_acknowledged_elsewhere(int seed)
+    public void Sync_on_a_follower_reveals_writes_acknowledged_by_other_members(int seed)
     {
         ScriptedEnsemble world = new(seed);
         TestClient writing = world.Leader.Connect();

@@ -3,11 +3,11 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>A member without a quorum does not use up a new client's session timeout.</summary>
+/// <summary>A member without a quorum closes a new connection quickly, so that the client does not use up its timeout there.</summary>
 public sealed class LeaderlessHandshakeTests
 {
     [Fact]
-    public void A_new_connection_is_closed_within_a_second_and_existing_clients_stay()
+    public void Leaderless_member_closes_a_new_connection_within_a_second_and_keeps_existing_clients()
     {
         ScriptedEnsemble world = new(syncLimit: 50);
         ScriptedMember alone = world.Followers[0];
@@ -28,7 +28,7 @@ public sealed class LeaderlessHandshakeTests
     }
 
     [Fact]
-    public void A_leader_whose_followers_are_gone_closes_a_new_connection_before_it_steps_down()
+    public void Leader_without_followers_closes_a_new_connection_even_before_it_steps_down()
     {
         ScriptedEnsemble world = new(syncLimit: 50);
         ScriptedMember leader = world.Leader;

@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using System.Text;
+using Coordination.Protocol;
+using Coordination.Server.Runtime.Clients;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting.Traffic;
+
+/// <summary>Four-letter commands that list every session, on a server with many sessions.</summary>
+public sealed class DumpTests
+{
+    private const int Slice = 32 << 10;
+
+    private static readonly int Sessions = ProofScale.Of(3_000, 10_000, 10_000);
+
+    [Theory]
+    [InlineData("dump", 2)]
+    [InlineData("cons", 1)]
+    public void Thousands_of_sessions_are_listed_in_slices_while_other_clients_are_served(string word, int linesPerSession)
+    {
+        using TrafficDriver server = new(new TrafficLimits());
+        ScriptedConnection[] clients = [.. Enumerable.Range(0, Sessions).Select(_ => server.Connect())];
+        ScriptedConnection asker = server.Dial();
+        asker.Transcript = new MemoryStream();
+        using FrameBuffer ping = new();
+        RawClient.WriteFrame(ping, WellKnownXid.Ping, OpCode.Ping, default(EmptyRecord));
+
+        // The response must complete within the timeout for connections without a session.
+        long start = Stopwatch.GetTimestamp();
+        asker.Arrive(Encoding.ASCII.GetBytes(word));
+        int turns = 0;
+        for (long before = 0; server.HasWaiting; before = asker.SentBytes)
+        {
+            ScriptedConnection other = clients[turns++];
+            long answered = other.SentBytes;
+            other.Arrive(ping.WrittenSpan);
+            server.Turn();
+            Assert.True(other.SentBytes > answered, "An iteration that sends a slice must serve other clients too.");
+            Assert.InRange(asker.SentBytes - before, 0, Slice + 1024);
+        }
+
+        Assert.True(Stopwatch.GetElapsedTime(start) < new TrafficLimits().SessionlessTimeout);
+        Assert.True(asker.IsClosed);
+        string answer = Encoding.UTF8.GetString(asker.Transcript.ToArray());
+        Assert.InRange(turns, answer.Length / Slice, (answer.Length / Slice) + 2);
+        Assert.True(answer.Count(static c => c == '\n') >= linesPerSession * Sessions);
+        foreach (ScriptedConnection client in clients)
+            Assert.Contains($":{client.RemoteAddress.Port}", answer, StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// A listing has an element per connection, and a client that does not read would keep its own copy until it times out.
+    /// </summary>
+    [Theory]
+    [InlineData("cons")]
+    [InlineData("stat")]
+    [InlineData("dump")]
+    public void Clients_that_do_not_read_their_listings_share_a_few_copies(string word)
+    {
+        const int Askers = 50;
+        using TrafficDriver server = new(new TrafficLimits());
+
+        // Open enough connections that no response fits into one slice.
+        for (int i = 0; i < 2_000; i++)
+            server.Dial();
+        List<ScriptedConnection> newcomers = [];
+        List<ScriptedConnection> askers = [];
+        for (int i = 0; i < Askers; i++)
+        {
+            newcomers.Add(server.Dial());
+            ScriptedConnection asker = server.Dial();
+            asker.Window = 0;
+            asker.Transcript = new MemoryStream();
+            asker.Arrive(Encoding.ASCII.GetBytes(word));
+            server.RunAll();
+            askers.Add(asker);
+        }
+
+        // A listing contains the connections that existed when it was created, so their number identifies the listing.
+        HashSet<int> lists = [];
+        foreach (ScriptedConnection asker in askers)
+        {
+            asker.Take(int.MaxValue);
+            server.RunAll();
+            Assert.True(asker.IsClosed);
+            string answer = Encoding.UTF8.GetString(asker.Transcript!.ToArray());
+            lists.Add(newcomers.Count(one => answer.Contains($":{one.RemoteAddress.Port}", StringComparison.Ordinal)));
+        }
+
+        Assert.InRange(lists.Count, 2, Askers / 4);
+    }
+}

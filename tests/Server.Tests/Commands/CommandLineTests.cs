@@ -1,0 +1,62 @@
+using System.CommandLine;
+using Coordination.Server.Commands;
+using Coordination.Server.Diagnostics;
+
+namespace Coordination.Server.Tests.Hosting;
+
+public sealed class CommandLineTests
+{
+    [Theory]
+    [InlineData("--bad", "Unknown option --bad.")]
+    [InlineData("a.cfg b.cfg", "Unrecognized command or argument 'b.cfg'.")]
+    [InlineData("a.cfg serve", "'a.cfg' is before the command 'serve'. Put arguments after the command.")]
+    [InlineData("serve --x", "Unknown option --x.")]
+    public void Unrecognized_argument_is_named_in_the_error(string arguments, string expected)
+    {
+        ParseResult parsed = ServerCommandLine.Build([]).Parse(arguments.Split(' '));
+        Assert.Contains(expected, parsed.Errors.Select(error => error.Message));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("conf/zoo.cfg")]
+    [InlineData("serve")]
+    [InlineData("serve conf/zoo.cfg")]
+    public void Serve_command_is_optional(string arguments) =>
+        Assert.Empty(ServerCommandLine.Build([]).Parse(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Errors);
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("conf/zoo.cfg", true)]
+    [InlineData("/etc/zoo.cfg", true)]
+    [InlineData("../zoo.cfg", true)]
+    [InlineData("serve", false)]
+    [InlineData("verify", false)]
+    [InlineData("dump", false)]
+    [InlineData("--version", false)]
+    [InlineData("-h", false)]
+    [InlineData("@file", false)]
+    [InlineData("[diagram]", false)]
+    [InlineData("a.cfg b.cfg", false)]
+    public void Parser_is_bypassed_only_for_no_arguments_or_a_single_file(string arguments, bool isPlain)
+    {
+        string[] words = arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal(isPlain, ServerCommandLine.IsPlain(words));
+        if (isPlain)
+            Assert.Equal(words.FirstOrDefault(), ServerCommandLine.Build([]).Parse(words).GetValue<string?>("zoo.cfg"));
+    }
+
+    [Fact]
+    public void No_subcommand_is_mistaken_for_a_file() =>
+        Assert.All(ServerCommandLine.Build([]).Subcommands, command => Assert.False(ServerCommandLine.IsPlain([command.Name])));
+
+    [Fact]
+    public async Task Version_option_prints_the_version_that_clients_see()
+    {
+        StringWriter output = new();
+        int code = await ServerCommandLine.Build([]).Parse(["--version"]).InvokeAsync(
+            new InvocationConfiguration { Output = output }, TestContext.Current.CancellationToken);
+        Assert.Equal(ExitCode.Stopped, code);
+        Assert.Equal(ServerVersion.Full, output.ToString().Trim());
+    }
+}

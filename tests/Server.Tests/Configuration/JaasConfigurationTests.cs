@@ -1,0 +1,89 @@
+using Coordination.Server.Configuration;
+
+namespace Coordination.Server.Tests.Hosting;
+
+public sealed class JaasConfigurationTests
+{
+    private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule";
+
+    [Fact]
+    public void Users_are_read_from_the_Server_section()
+    {
+        Dictionary<string, string> users = Users(
+            $$"""
+            // a client's section does not matter
+            Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true principal="a@B"; };
+            /* nor does
+               this */
+            Server {
+                {{Module}} required
+                user_super="super;\"secret\"" # the last one
+                user_bob = "}"
+                debug=true;
+            };
+            """);
+        Assert.Equal([("bob", "}"), ("super", "super;\"secret\"")], users.OrderBy(user => user.Key, StringComparer.Ordinal).Select(user => (user.Key, user.Value)));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("# nothing\n")]
+    [InlineData("Client { a.b required user_bob=\"secret\"; };")]
+    [InlineData("Server { };")]
+    public void Missing_or_empty_Server_section_has_no_users(string text) => Assert.Empty(Users(text));
+
+    [Theory]
+    [InlineData("Server", "jaas.conf:1: invalid JAAS file: unexpected end of file")]
+    [InlineData("Server {\n D required; };", "uses D, which is not supported")]
+    [InlineData("Server [ canary ]", "expected '{'")]
+    [InlineData("Server { " + Module + " required user_bob \"canary\"; };", "expected '='")]
+    [InlineData("Server { " + Module + " required\n user_bob=\"canary\n; };", "jaas.conf:2: invalid JAAS file: unterminated quoted string")]
+    [InlineData("Server { " + Module + " required user_=\"canary\"; };", "a user name is empty")]
+    [InlineData("Server { " + Module + " required user_a@b=\"canary\"; };", "contains '@'")]
+    [InlineData("Server { " + Module + " required user_bob=\"canary\"; }", "unexpected end of file")]
+    [InlineData("Server { " + Module + " required user_bob=\"canary\"", "unexpected end of file")]
+    [InlineData("/* canary /", "unterminated comment")]
+    public void Invalid_file_is_refused_without_revealing_its_secrets(string text, string expected)
+    {
+        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Users(text));
+        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("canary", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Missing_file_prevents_the_start()
+    {
+        var options = new CoordinationServerOptions();
+        options.Security.JaasFile = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
+        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => options.Security.ToRules(false));
+        Assert.Contains("java.security.auth.login.config", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, false, "sessionRequireClientSASLAuth requires authProvider.1")]
+    [InlineData(false, true, null)]
+    [InlineData(true, false, null)]
+    public void Requiring_SASL_needs_a_SASL_provider_or_users(bool enabled, bool hasUsers, string? expected)
+    {
+        var options = new CoordinationServerOptions();
+        options.Security.RequireSasl = true;
+        options.Security.SaslEnabled = enabled;
+        if (hasUsers)
+            options.Security.SaslUsers["bob"] = "secret";
+        Assert.Equal(expected, options.Security.Violation(false));
+        Assert.Equal(hasUsers, options.Security.ToRules(false).Sasl is not null);
+        Assert.Equal(["sasl"], options.Security.ToRules(false).RequiredSchemes);
+    }
+
+    [Fact]
+    public void Any_section_is_available_with_its_module_and_options()
+    {
+        JaasConfiguration jaas = JaasConfiguration.Parse($"QuorumLearner {{\n {Module} required username=\"peer\"; }};", "jaas.conf");
+        JaasLoginModule module = Assert.Single(jaas.Section("QuorumLearner"));
+        Assert.Equal((true, "jaas.conf:2", "peer", null), (module.IsDigest, module.Where, module["username"], module["password"]));
+        Assert.Empty(jaas.Section("QuorumServer"));
+    }
+
+    private static Dictionary<string, string> Users(string text) =>
+        JaasLoginModule.DigestUsers(JaasConfiguration.Parse(text, "jaas.conf").Section("Server"));
+}

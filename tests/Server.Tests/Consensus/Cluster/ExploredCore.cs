@@ -1,0 +1,141 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+
+namespace Coordination.Server.Tests.Consensus.World;
+
+/// <summary>Limits on the events in one explored path.</summary>
+/// <param name="Proposals">The maximum number of proposed entries.</param>
+/// <param name="Crashes">The maximum number of power losses.</param>
+/// <param name="Elections">The maximum number of elections after the first.</param>
+internal readonly record struct ExplorationLimits(int Proposals, int Crashes, int Elections);
+
+/// <summary>
+/// Models three servers through discovery, synchronization, broadcast, power losses and restarts. Safety depends on neither the election
+/// result nor timing, so any server can be elected and the clock does not advance.
+/// </summary>
+internal sealed class ExploredCore
+{
+    private static readonly long[][] Groups = [[1, 2], [1, 3], [2, 3], [1, 2, 3]];
+
+    private readonly ExplorationLimits _limits;
+    private int _proposals;
+    private int _crashes;
+    private int _elections;
+
+    public ExploredCore(ExplorationLimits limits, Func<ZabOptions, ZabOptions>? options = null)
+    {
+        _limits = limits;
+        World = new SmallWorld(voters: 3, options: options) { IsTraced = false };
+        World.StartAll();
+        World.Notifications.Clear();
+        Elect(3, [1, 2, 3]);
+        _elections = 0;
+    }
+
+    public SmallWorld World { get; }
+
+    /// <summary>
+    /// How many of the <see cref="Choices"/> are deliveries and disk operations. Taking any of these except the first uses one of the
+    /// path's limited detours. The other choices use none.
+    /// </summary>
+    public int Ordinary { get; private set; }
+
+    /// <summary>The possible next steps, in an order that depends only on the state.</summary>
+    public List<Action> Choices()
+    {
+        List<Action> choices = World.Choices();
+        Ordinary = choices.Count;
+        foreach (WorldPeer peer in World.Peers)
+        {
+            if (peer.Core is null)
+                choices.Add(peer.Start);
+            else
+                AddCrashes(choices, peer);
+            if (peer is { IsLeader: true, Core.MayPropose: true } && _proposals < _limits.Proposals)
+                choices.Add(() => peer.Propose(++_proposals));
+        }
+
+        if (_elections < _limits.Elections)
+            AddElections(choices);
+        AddFollowers(choices);
+        return choices;
+    }
+
+    /// <summary>Takes one step and checks the invariants.</summary>
+    public void Do(Action choice)
+    {
+        choice();
+        World.Wires.RemoveAll(static wire => wire.IsOver);
+        World.Check.AfterStep();
+        World.Notifications.Clear();
+        foreach (Wire wire in World.Wires)
+        {
+            // The receiver has closed the connection and will never read these packets.
+            if (wire.LearnerKnows)
+                wire.Down.InFlight.Clear();
+            if (wire.LeaderKnows)
+                wire.Up.InFlight.Clear();
+        }
+    }
+
+    /// <summary>Makes the servers of a group accept a leader.</summary>
+    public void Elect(long leader, ReadOnlySpan<long> group)
+    {
+        _elections++;
+        foreach (long sid in group)
+            World[sid].Turn(core => core.BecomeAppointed(leader, "it was elected"));
+    }
+
+    public ulong Fingerprint()
+    {
+        StateHash hash = new();
+        hash.Mix((ulong)(_proposals | (_crashes << 8) | (_elections << 16)));
+        foreach (WorldPeer peer in World.Peers)
+            hash.Add(peer);
+        hash.Add(World.Wires);
+        hash.Add(World.Check);
+        return hash.Value;
+    }
+
+    private void AddCrashes(List<Action> choices, WorldPeer peer)
+    {
+        if (_crashes >= _limits.Crashes)
+            return;
+        for (int done = 0; done <= peer.Disk.Waiting; done++)
+        {
+            int before = done;
+            choices.Add(() =>
+            {
+                _crashes++;
+                World.Crash(peer, before);
+            });
+        }
+    }
+
+    private void AddElections(List<Action> choices)
+    {
+        foreach (long[] group in Groups)
+        {
+            // An election needs a quorum of looking servers. The previous leader may not know about it.
+            if (!Array.TrueForAll(group, sid => World[sid].Core is { Status.State: PeerState.Looking }))
+                continue;
+            foreach (long leader in group)
+                choices.Add(() => Elect(leader, group));
+        }
+    }
+
+    /// <summary>Adds the steps in which a looking server joins an existing leader.</summary>
+    private void AddFollowers(List<Action> choices)
+    {
+        foreach (WorldPeer leader in World.Peers)
+        {
+            if (leader.Core is not { Status.State: PeerState.Leading })
+                continue;
+            foreach (WorldPeer peer in World.Peers)
+            {
+                if (peer.Core is { Status.State: PeerState.Looking, Log.IsDiskQuiet: true })
+                    choices.Add(() => peer.Turn(core => core.BecomeAppointed(leader.Sid, "it is there")));
+            }
+        }
+    }
+}

@@ -1,0 +1,181 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+
+namespace Coordination.Server.Tests.Consensus.World;
+
+/// <summary>
+/// A simulated disk: the durable state and a queue of pending operations, which complete in order. A crash loses the queue, but some
+/// entries at its head may have been written.
+/// </summary>
+internal sealed class PeerDisk
+{
+    private readonly Queue<Work> _queue = new();
+
+    /// <summary>The whole history, including entries that only the snapshot contains.</summary>
+    public List<Entry> Log { get; private set; } = [];
+
+    /// <summary>How many entries exist only in the snapshot. The log cannot be read or truncated before this index.</summary>
+    public int Fence { get; private set; }
+
+    public int AcceptedEpoch { get; private set; }
+
+    public int CurrentEpoch { get; private set; }
+
+    /// <summary>The active configuration, or null while it is the initial one.</summary>
+    public QuorumConfiguration? Committed { get; private set; }
+
+    /// <summary>The proposed configuration, if any.</summary>
+    public QuorumConfiguration? Proposed { get; private set; }
+
+    public Zxid Last => Log.Count > 0 ? Log[^1].Zxid : Zxid.Zero;
+
+    public bool HasWork => _queue.Count > 0;
+
+    public int Waiting => _queue.Count;
+
+    public bool Contains(Zxid zxid) => IndexOf(zxid) >= 0;
+
+    public int IndexOf(Zxid zxid)
+    {
+        int low = 0;
+        int high = Log.Count - 1;
+        while (low <= high)
+        {
+            int middle = (low + high) / 2;
+            int order = Log[middle].Zxid.CompareTo(zxid);
+            if (order == 0)
+                return middle;
+            if (order < 0)
+                low = middle + 1;
+            else
+                high = middle - 1;
+        }
+
+        return -1;
+    }
+
+    /// <summary>Queues the log entries and disk commands of one iteration.</summary>
+    /// <param name="outbox">The output of the iteration.</param>
+    /// <param name="snapshot">The snapshot that was received, for <see cref="DiskOrderKind.InstallSnapshot"/>.</param>
+    public void Submit(ZabOutbox outbox, List<Entry>? snapshot)
+    {
+        int taken = 0;
+        foreach (DiskOrder order in outbox.Disk)
+        {
+            SubmitEntries(outbox.Log, ref taken, order.AfterEntries);
+            List<Entry>? image = null;
+            if (order.Kind == DiskOrderKind.InstallSnapshot)
+            {
+                image = [.. snapshot!];
+                for (int i = 0; i < order.Entries!.Entries.Count; i++)
+                    image.Add(Entry.Read(order.Entries[i]));
+                Assert.Equal(order.Zxid, image.Count == 0 ? Zxid.Zero : image[^1].Zxid);
+            }
+
+            _queue.Enqueue(new Work(order, null, image));
+        }
+
+        SubmitEntries(outbox.Log, ref taken, outbox.Log.Entries.Count);
+    }
+
+    /// <summary>Completes the oldest pending operation.</summary>
+    /// <param name="treeCount">How many entries are in the tree.</param>
+    /// <param name="tell">Receives the completion input for the core, and the history if it must replace the tree.</param>
+    public void Complete(int treeCount, Action<Action<ZabPeer>, List<Entry>?> tell)
+    {
+        Work work = _queue.Dequeue();
+        if (work.Entries is { } entries)
+        {
+            Append(entries);
+            Zxid last = Last;
+            tell(peer => peer.Persisted(last), null);
+            return;
+        }
+
+        DiskOrder order = work.Order;
+        switch (order.Kind)
+        {
+            case DiskOrderKind.KeepProposed:
+                Proposed = order.Configuration;
+                break;
+            case DiskOrderKind.ForgetProposed:
+                Proposed = null;
+                break;
+            case DiskOrderKind.KeepCommitted:
+                Committed = order.Configuration;
+                if (Proposed?.Version <= Committed!.Version)
+                    Proposed = null;
+                break;
+            case DiskOrderKind.SaveEpochs:
+                Assert.True(order.AcceptedEpoch >= AcceptedEpoch && order.CurrentEpoch >= CurrentEpoch && order.CurrentEpoch <= order.AcceptedEpoch);
+                (AcceptedEpoch, CurrentEpoch) = (order.AcceptedEpoch, order.CurrentEpoch);
+                tell(peer => peer.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch), null);
+                break;
+            case DiskOrderKind.Truncate:
+                int index = order.Zxid == Zxid.Zero ? -1 : IndexOf(order.Zxid);
+                if (index + 1 < Fence || (index < 0 && order.Zxid != Zxid.Zero))
+                {
+                    tell(peer => peer.TruncationFailed(), null);
+                    break;
+                }
+
+                Log.RemoveRange(index + 1, Log.Count - index - 1);
+                tell(peer => peer.Truncated(order.Zxid), treeCount > Log.Count ? Log : null);
+                break;
+            default:
+                Log = work.Image!;
+                Fence = Log.Count;
+                tell(peer => peer.SnapshotInstalled(order.Zxid), Log);
+                break;
+        }
+    }
+
+    /// <summary>Simulates a power loss. Only a random prefix of the queued entries survives.</summary>
+    public void Crash(Random chance)
+    {
+        while (_queue.TryDequeue(out Work work) && work.Entries is { } entries)
+        {
+            int survivors = chance.Next(entries.Count + 1);
+            Append(entries.GetRange(0, survivors));
+            if (survivors < entries.Count)
+                break;
+        }
+
+        _queue.Clear();
+    }
+
+    /// <summary>Simulates a power loss after <paramref name="done"/> more operations have completed without being reported.</summary>
+    public void Crash(int done)
+    {
+        for (; done > 0; done--)
+            Complete(0, static (_, _) => { });
+        _queue.Clear();
+    }
+
+    private void Append(List<Entry> entries)
+    {
+        foreach (Entry entry in entries)
+        {
+            Assert.True(Coordination.Server.Consensus.History.IsSuccessor(Last, entry.Zxid), $"{entry.Zxid} follows {Last} on disk");
+            Log.Add(entry);
+        }
+    }
+
+    private void SubmitEntries(LogBatch batch, ref int taken, int upTo)
+    {
+        if (taken == upTo)
+            return;
+
+        List<Entry> entries = [];
+        for (; taken < upTo; taken++)
+        {
+            var entry = Entry.Read(batch[taken]);
+            Assert.Equal(batch.Entries[taken].Zxid, entry.Zxid);
+            entries.Add(entry);
+        }
+
+        _queue.Enqueue(new Work(default, entries, null));
+    }
+
+    private readonly record struct Work(DiskOrder Order, List<Entry>? Entries, List<Entry>? Image);
+}

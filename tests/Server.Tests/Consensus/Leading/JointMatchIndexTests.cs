@@ -1,0 +1,29 @@
+using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Leading;
+using Coordination.Server.Tests.Consensus.World;
+
+namespace Coordination.Server.Tests.Consensus;
+
+public sealed class JointMatchIndexTests
+{
+    [Fact]
+    public void Match_index_allocates_nothing_for_servers_without_progress()
+    {
+        var marks = new JointMatchIndex(new Membership(new SmallWorld(3, 0).Configuration));
+        marks.Set(1, 7);
+        marks.Set(2, 7);
+        marks.Set(99, long.MinValue);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        for (long stranger = 100; stranger < 10_100; stranger++)
+            marks.Set(stranger, long.MinValue);
+
+        // One entry per server would take about 500,000 bytes.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
+        Assert.Equal(7, marks.Reached);
+
+        // A server that was reset must not regain its earlier progress after a reconfiguration.
+        marks.Set(2, long.MinValue);
+        marks.Reconfigure(new Membership(new SmallWorld(3, 0).Configuration));
+        Assert.Equal(long.MinValue, marks.Reached);
+    }
+}

@@ -1,0 +1,493 @@
+using System.Text;
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Tests.Consensus.World;
+
+namespace Coordination.Server.Tests.Consensus;
+
+/// <summary>The packets that a learner sends and the order of its disk writes. The sequences were recorded from Apache servers.</summary>
+public sealed class FollowerScriptTests
+{
+    private static readonly string FirstPromise = "AckEpoch 0x0 00000000";
+
+    private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
+
+    private static (CoreScript Script, ScriptLink Link) Reached(
+        Zxid last = default, int accepted = 0, int current = 0, long sid = 1, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
+    {
+        var script = new CoreScript(sid, voters: 2, observers, last, accepted, current, options);
+        if (sid == 1)
+        {
+            script.Vote(from: 2, leader: 2, new Zxid(Math.Max(last.Value, 0)), current);
+        }
+        else
+        {
+            foreach ((long from, PeerState state) in ((long, PeerState)[])[(1, PeerState.Following), (2, PeerState.Leading)])
+            {
+                script.Turn(core => core.Receive(
+                    from, new ElectionNotification(state, 2, last, 1, current, ElectionNotification.CurrentVersion, "version=0")));
+            }
+        }
+
+        Assert.True(script.IsConnecting);
+        return (script, script.Reaches());
+    }
+
+    private static (CoreScript Script, ScriptLink Link) Serving(Func<ZabOptions, ZabOptions>? options = null)
+    {
+        (CoreScript script, ScriptLink link) = Reached(options: options);
+        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        link.Says();
+        Assert.True(script.Core.Status.IsEstablished);
+        return (script, link);
+    }
+
+    private static string Voters(int count) => string.Join('\n', Enumerable.Range(1, count).Select(static id => $"server.{id}=a:{id}:{id + 1000}"));
+
+    [Fact]
+    public void Follower_of_a_new_ensemble_completes_the_handshake_and_answers_pings()
+    {
+        (CoreScript script, ScriptLink link) = Reached();
+        Assert.Equal(["FollowerInfo 0x0 0000000000000001000100010000000000000000"], link.Says());
+        link.Hears("LeaderInfo 0x100000000 00010000");
+        Assert.Equal([FirstPromise], link.Says());
+        link.Hears("Diff 0x0", "NewLeader 0x100000000");
+        Assert.Equal(["Ack 0x100000000"], link.Says());
+        link.Hears("Ping 0x100000000");
+        Assert.Empty(link.Says());
+        link.Hears("UpToDate -1");
+        Assert.Equal(["Ack 0x100000000"], link.Says());
+        link.Hears("Ping 0x100000000");
+        Assert.Equal(["Ping 0x100000000"], link.Says());
+        Assert.Equal(["Following begins", "Following established in 1"], script.Told);
+    }
+
+    [Fact]
+    public void Follower_persists_an_epoch_promise_before_sending_it_and_promises_only_once()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 29), accepted: 1, current: 1);
+        link.Says();
+        script.HoldsDisk = true;
+        link.Hears("LeaderInfo 0x200000000 00010000");
+        Assert.Empty(link.Says());
+        script.Release();
+        Assert.Equal(["AckEpoch 0x10000001d 00000001"], link.Says());
+
+        (_, ScriptLink again) = Reached(Z(1, 29), accepted: 2, current: 1);
+        again.Says();
+        again.Hears("LeaderInfo 0x200000000 00010000");
+        Assert.Equal(["AckEpoch 0x10000001d FFFFFFFF"], again.Says());
+
+        (_, ScriptLink old) = Reached(Z(1, 29), accepted: 3, current: 1);
+        old.Says();
+        old.Hears("LeaderInfo 0x200000000 00010000");
+        Assert.Empty(old.Says());
+        Assert.True(old.IsClosed);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(0, false)]
+    public void Implausible_epoch_is_accepted_only_by_a_server_without_an_epoch(int accepted, bool refuses)
+    {
+        (CoreScript script, ScriptLink link) = Reached(accepted: accepted, current: accepted);
+        link.Says();
+        link.Hears("LeaderInfo 0x7fffffff00000000 00010000");
+        Assert.Equal((refuses, refuses ? 0 : 1), (link.IsClosed, link.Says().Length));
+        Assert.Equal(refuses ? accepted : int.MaxValue, script.Core.Epochs.Accepted);
+    }
+
+    [Fact]
+    public void Follower_persists_the_history_and_then_the_epoch_before_acknowledging_NEWLEADER()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 1), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x200000000 00010000", "Diff 0x100000003");
+        link.Says();
+        script.HoldsDisk = true;
+        for (uint i = 2; i <= 3; i++)
+            link.Hears(CoreScript.Packet("Proposal", Z(1, i)), $"Commit {Z(1, i)}");
+        link.Hears(CoreScript.Packet("Proposal", Z(2, 1)), "NewLeader 0x200000000");
+        Assert.Equal(Z(1, 3), script.Core.History.Last);
+        Assert.Empty(link.Says());
+        script.Turn(core => core.Persisted(Z(1, 3)));
+        Assert.Empty(link.Says());
+        script.Release();
+        Assert.Equal((2, 2), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
+        Assert.Equal(["Ack 0x200000000"], link.Says());
+
+        // The leader's history is logged, but it is not delivered until the leader is established.
+        Assert.Empty(script.Delivered);
+        script.HoldsDisk = false;
+        link.Hears("UpToDate -1");
+        Assert.Equal(["Ack 0x200000000", "Ack 0x200000001"], link.Says());
+        Assert.Equal([Z(1, 2), Z(1, 3)], script.Delivered.Select(static entry => entry.Zxid));
+        link.Hears("Commit 0x200000001");
+        Assert.Equal(3, script.Delivered.Count);
+    }
+
+    [Fact]
+    public void Follower_accepts_commits_before_and_after_NEWLEADER_during_synchronization()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 1), accepted: 1, current: 1);
+        link.Hears(
+            "LeaderInfo 0x200000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(2, 1)), CoreScript.Packet("Proposal", Z(2, 2)),
+            "Commit 0x200000001", "NewLeader 0x200000000");
+        link.Says();
+        link.Hears("Commit 0x200000002", CoreScript.Packet("Proposal", Z(2, 3)), CoreScript.Packet("Proposal", Z(2, 4)), "Commit 0x200000003", "UpToDate -1");
+        Assert.Equal(["Ack 0x200000002", "Ack 0x200000003", "Ack 0x200000000", "Ack 0x200000004"], link.Says());
+        Assert.Equal([Z(2, 1), Z(2, 2), Z(2, 3)], script.Delivered.Select(static entry => entry.Zxid));
+    }
+
+    [Fact]
+    public void Follower_acknowledges_each_proposal_in_order_once_it_is_durable()
+    {
+        (CoreScript script, ScriptLink link) = Serving();
+        script.HoldsDisk = true;
+        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), CoreScript.Packet("Proposal", Z(1, 3)));
+        Assert.Empty(link.Says());
+        script.Turn(core => core.Persisted(Z(1, 2)));
+        Assert.Equal(["Ack 0x100000001", "Ack 0x100000002"], link.Says());
+        script.Release();
+        Assert.Equal(["Ack 0x100000003"], link.Says());
+    }
+
+    [Fact]
+    public void Commit_is_delivered_only_once_durable_and_an_out_of_order_commit_closes_the_link()
+    {
+        (CoreScript script, ScriptLink link) = Serving();
+        script.HoldsDisk = true;
+        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000001");
+        Assert.Empty(script.Delivered);
+        script.Turn(core => core.Persisted(Z(1, 2)));
+        Assert.Single(script.Delivered);
+        link.Hears("Commit 0x100000003");
+        Assert.True(link.IsClosed);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+    }
+
+    [Theory]
+    [InlineData("Proposal 0x100000002 0102")]
+    [InlineData("Commit 0x100000001")]
+    [InlineData("Revalidate -1 0102")]
+    public void Invalid_packet_from_the_leader_closes_the_link(string packet)
+    {
+        (CoreScript script, ScriptLink link) = Serving();
+        link.Hears(packet);
+        Assert.True(link.IsClosed);
+        Assert.Equal("Looking begins", script.Told[^1]);
+    }
+
+    /// <summary>Apache servers allow any number of voters, and count an observer with a weight as a member of its group.</summary>
+    [Theory]
+    [InlineData(65, "")]
+    [InlineData(3, "server.4=d:1:2:observer\ngroup.1=1:2:3:4\nweight.4=2")]
+    public void Follower_accepts_a_configuration_that_only_Apache_would_propose(int voters, string others)
+    {
+        (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
+        script.Configurations[Z(1, 1)] = $"{Voters(voters)}\n{others}";
+        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)), $"CommitAndActivate {Z(1, 1)} 0000000000000002");
+        Assert.False(link.IsClosed);
+        Assert.Equal(Z(1, 1).Value, script.Core.Membership.Committed.Version);
+        Assert.Equal(voters, script.Core.Membership.CommittedQuorum.Voters.Length);
+    }
+
+    /// <summary>
+    /// This holds under any leader, including Apache. Otherwise the quorum from before both changes would decide the second change.
+    /// </summary>
+    [Fact]
+    public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()
+    {
+        (CoreScript script, ScriptLink link) = Reached(options: static options => options with { ReconfigEnabled = true });
+        (script.Configurations[Z(1, 1)], script.Configurations[Z(1, 2)]) = (Voters(3), Voters(4));
+        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", CoreScript.Packet("Proposal", Z(1, 1)));
+        Assert.Equal(0, script.Core.Membership.Committed.Version);
+
+        link.Hears($"CommitAndActivate {Z(1, 1)} 0000000000000002", CoreScript.Packet("Proposal", Z(1, 2)));
+
+        Assert.Equal((Z(1, 1).Value, Z(1, 2).Value), (script.Core.Membership.Committed.Version, script.Core.Membership.Proposed?.Version));
+    }
+
+    /// <summary>
+    /// The follower must discard the reconfiguration immediately. If the link broke before UPTODATE and this server became the leader, it
+    /// would treat the change as part of its own log.
+    /// </summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Follower_discards_an_unlogged_reconfiguration_that_the_leaders_history_lacks(bool isInHistory, bool bySnapshot)
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
+        script.Configurations[Z(1, 5)] = Voters(3);
+        QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
+        script.Turn(core => core.Changes.See(change, 0));
+        link.Hears("LeaderInfo 0x300000000 00010000", bySnapshot ? "Snapshot 0x100000004" : "Diff 0x100000004");
+        if (bySnapshot)
+            script.Turn(core => core.SnapshotLoaded(link.Link));
+        if (isInHistory)
+            link.Hears(CoreScript.Packet("Proposal", Z(1, 5)), $"Commit {Z(1, 5)}");
+
+        link.Hears(CoreScript.Packet("Proposal", Z(3, 1)), $"Commit {Z(3, 1)}");
+
+        Assert.False(link.IsClosed);
+        Assert.Equal(isInHistory, script.Core.Membership.LastSeen.Version == change.Version);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Follower_discards_an_unlogged_reconfiguration_that_a_later_snapshot_lacks(bool isKnown)
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
+        QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
+        byte[] announced = Encoding.UTF8.GetBytes($"{Voters(isKnown ? 3 : 2)}\nversion={(isKnown ? change.Version : 0):x}");
+        script.Turn(core => core.Changes.See(change, 0));
+        link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x300000003");
+        script.Turn(core => core.SnapshotLoaded(link.Link));
+
+        link.Hears($"NewLeader 0x300000000 {Convert.ToHexString(announced)}");
+
+        Assert.False(link.IsClosed);
+        Assert.Equal(isKnown, script.Core.Membership.LastSeen.Version == change.Version);
+    }
+
+    [Fact]
+    public void Configuration_with_too_many_voters_closes_the_link_each_time_and_is_not_logged()
+    {
+        (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
+        script.Configurations[Z(1, 1)] = Voters(300);
+        script.Network.Clear();
+        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)));
+        Assert.True(link.IsClosed);
+        Assert.Null(script.Core.Membership.Proposed);
+        Assert.Equal("Looking begins", script.Told[^1]);
+
+        // The follower waits one tick, because it would find the same leader again immediately.
+        script.Advance(script.Core.Options.Tick - 1);
+        Assert.Empty(script.Network);
+        script.Advance(1);
+        Assert.NotEmpty(script.Network);
+
+        script.Vote(from: 2, leader: 2, Z(1, 1), epoch: 1);
+        ScriptLink again = script.Reaches();
+        again.Hears("LeaderInfo 0x200000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)));
+        Assert.True(again.IsClosed);
+        Assert.Equal((PeerState.Looking, Zxid.Zero), (script.Core.Status.State, script.Core.History.Last));
+    }
+
+    [Fact]
+    public void Follower_that_loses_its_leader_votes_only_after_its_log_is_durable()
+    {
+        (CoreScript script, ScriptLink link) = Serving();
+        script.HoldsDisk = true;
+        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)));
+        script.Network.Clear();
+        script.Turn(core => core.Lost(link.Link));
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+        Assert.Empty(script.Network);
+        script.Release();
+        ElectionNotification vote = Assert.Single(script.Network).Notification;
+        Assert.Equal((Z(1, 1), 1L), (vote.Zxid, vote.PeerEpoch));
+    }
+
+    [Fact]
+    public void Logged_entry_of_a_later_epoch_raises_the_current_epoch_before_the_first_vote()
+    {
+        var script = new CoreScript(sid: 1, last: Z(4, 2), accepted: 3, current: 3);
+        Assert.Equal((4, 4), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
+        Assert.Equal(DiskOrderKind.SaveEpochs, Assert.Single(script.DiskOrders).Kind);
+        Assert.Equal(4, Assert.Single(script.Network).Notification.PeerEpoch);
+    }
+
+    [Fact]
+    public void Truncation_completes_before_later_entries_are_logged()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x200000000 00010000");
+        link.Says();
+        script.HoldsDisk = true;
+        link.Hears("Truncate 0x100000003", CoreScript.Packet("Proposal", Z(1, 4)), "Commit 0x100000004", "NewLeader 0x200000000");
+        Assert.Equal((DiskOrderKind.Truncate, Z(1, 3)), (script.DiskOrders[^1].Kind, script.DiskOrders[^1].Zxid));
+        Assert.Equal(Z(1, 5), script.Core.History.Last);
+        Assert.Empty(link.Says());
+        script.Release();
+        script.Release();
+        Assert.Equal(Z(1, 4), script.Core.History.Last);
+        Assert.Equal(["Ack 0x200000000"], link.Says());
+    }
+
+    [Fact]
+    public void Follower_requests_a_snapshot_from_the_same_leader_after_a_failed_truncation()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x200000000 00010000");
+        script.HoldsDisk = true;
+        link.Hears("Truncate 0x100000003");
+        script.FailTruncation();
+        Assert.True(link.IsClosed);
+        Assert.Equal(Z(1, 5), script.Core.History.Last);
+        script.HoldsDisk = false;
+        script.Vote(from: 2, leader: 2, Z(1, 5), epoch: 1);
+        ScriptLink again = script.Reaches();
+        again.Hears("LeaderInfo 0x200000000 00010000");
+        Assert.Equal("AckEpoch 0x0 FFFFFFFF", again.Says()[^1]);
+    }
+
+    [Fact]
+    public void Follower_requests_a_snapshot_in_a_later_epoch_after_a_failed_truncation()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x200000000 00010000");
+        script.HoldsDisk = true;
+        link.Hears("Truncate 0x100000003");
+        script.FailTruncation();
+        script.HoldsDisk = false;
+        script.Vote(from: 2, leader: 2, Z(1, 5), epoch: 1);
+        ScriptLink again = script.Reaches();
+        again.Hears("LeaderInfo 0x300000000 00010000");
+        Assert.Equal("AckEpoch 0x0 00000001", again.Says()[^1]);
+    }
+
+    [Fact]
+    public void Server_stops_requesting_a_snapshot_for_a_failed_truncation_after_it_starts_its_own_epoch()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x200000000 00010000");
+        script.HoldsDisk = true;
+        link.Hears("Truncate 0x100000003");
+        script.FailTruncation();
+        script.Vote(from: 2, leader: 1, Z(1, 5), epoch: 1);
+        ScriptLink learner = script.Comes(isOwn: false, sid: 2, accepted: 2);
+        Assert.Equal(3, script.DiskOrders[^1].AcceptedEpoch);
+        script.Turn(core => core.EpochsSaved(3, 1));
+        Assert.Equal(["LeaderInfo 0x300000000 00010000"], learner.Says());
+        script.Advance(20_000);
+        script.Vote(from: 2, leader: 2, Z(3, 5), epoch: 3);
+        ScriptLink again = script.Reaches();
+        again.Hears("LeaderInfo 0x400000000 00010000");
+        script.Turn(core => core.EpochsSaved(4, 1));
+        Assert.Equal("AckEpoch 0x100000005 00000001", again.Says()[^1]);
+    }
+
+    [Theory]
+    [InlineData("Snapshot 0x100000007", false)]
+    [InlineData("Diff 0x100000007", true)]
+    [InlineData("Truncate 0x100000007", true)]
+    public void Untrusted_server_reports_no_history_until_it_has_installed_a_snapshot(string plan, bool isRefused)
+    {
+        CoreScript script = new(sid: 1, voters: 3, starts: static start => start with { IsTrusted = false });
+        Assert.All(script.Network, static order => Assert.Equal(-1, order.Notification.Zxid.Value));
+        foreach ((long from, PeerState state) in ((long, PeerState)[])[(3, PeerState.Following), (2, PeerState.Leading)])
+        {
+            script.Turn(core => core.Receive(
+                from, new ElectionNotification(state, 2, Z(1, 7), 1, 1, ElectionNotification.CurrentVersion, "version=0")));
+        }
+
+        ScriptLink link = script.Reaches();
+        link.Says();
+        link.Hears("LeaderInfo 0x200000000 00010000");
+        Assert.Equal(["AckEpoch -1 00000000"], link.Says());
+        link.Hears(plan);
+        Assert.Equal(isRefused, link.IsClosed);
+        if (isRefused)
+            return;
+
+        script.Turn(core => core.SnapshotLoaded(link.Link));
+        link.Hears("NewLeader 0x200000000");
+        Assert.Equal(["Ack 0x200000000"], link.Says());
+        script.Network.Clear();
+        script.Turn(core => core.Lost(link.Link));
+        Assert.All(script.Network, static order => Assert.Equal((Z(1, 7), 2L), (order.Notification.Zxid, order.Notification.PeerEpoch)));
+    }
+
+    [Fact]
+    public void Snapshot_and_following_entries_are_installed_atomically_at_NEWLEADER()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x300000000 00010000");
+        link.Says();
+        link.Hears("Snapshot 0x200000007");
+        TransferOrder load = Assert.Single(script.Transfers);
+        Assert.Equal((TransferKind.LoadSnapshot, Z(2, 7)), (load.Kind, load.UpTo));
+        script.DiskOrders.Clear();
+        script.Turn(core => core.SnapshotLoaded(link.Link));
+
+        // An Apache snapshot may already contain some of the following entries. The follower skips those.
+        link.Hears(CoreScript.Packet("Proposal", Z(2, 7)), "Commit 0x200000007", CoreScript.Packet("Proposal", Z(2, 8)), "Commit 0x200000008");
+        Assert.Empty(script.DiskOrders);
+        Assert.Equal(Z(1, 5), script.Core.History.Last);
+        link.Hears("NewLeader 0x300000000");
+        Assert.Equal([DiskOrderKind.InstallSnapshot, DiskOrderKind.SaveEpochs], script.DiskOrders.Select(static order => order.Kind));
+        Assert.Equal([Z(2, 8)], script.DiskOrders[0].Entries!.Entries.Select(static span => span.Zxid));
+        Assert.Equal((Z(2, 8), Z(2, 8)), (script.DiskOrders[0].Zxid, script.Core.History.Last));
+        Assert.Equal(["Ack 0x300000000"], link.Says());
+    }
+
+    /// <summary>
+    /// An Apache leader queues committed and outstanding proposals before it writes the snapshot, which can then contain some of both.
+    /// </summary>
+    [Fact]
+    public void Follower_accepts_commits_contained_in_the_snapshot_after_a_newer_proposal()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x20000000a");
+        script.Turn(core => core.SnapshotLoaded(link.Link));
+        for (uint i = 9; i <= 11; i++)
+            link.Hears(CoreScript.Packet("Proposal", Z(2, i)));
+        link.Hears("Commit 0x200000009");
+        Assert.False(link.IsClosed);
+        link.Hears("NewLeader 0x300000000", "Commit 0x20000000a", "Commit 0x20000000b", "UpToDate -1");
+        Assert.True(script.Core.Status.IsEstablished);
+        Assert.Equal([Z(2, 11)], script.Delivered.Select(static entry => entry.Zxid));
+    }
+
+    [Fact]
+    public void Snapshot_is_discarded_if_the_link_is_lost()
+    {
+        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
+        link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x200000007");
+        script.Turn(core => core.Lost(link.Link));
+        Assert.Equal(TransferKind.DiscardSnapshot, script.Transfers[^1].Kind);
+        Assert.Equal(Z(1, 5), script.Core.History.Last);
+        Assert.DoesNotContain(script.DiskOrders, static order => order.Kind == DiskOrderKind.InstallSnapshot);
+    }
+
+    [Fact]
+    public void Observer_identifies_itself_and_delivers_commits_without_acknowledging_them()
+    {
+        (CoreScript script, ScriptLink link) = Reached(sid: 3, observers: 1);
+        Assert.Equal(["ObserverInfo 0x0 0000000000000003000100010000000000000000"], link.Says());
+        link.Hears(
+            "LeaderInfo 0x100000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001",
+            "NewLeader 0x100000000", CoreScript.Packet("Inform", Z(1, 2)), "UpToDate -1");
+        Assert.Equal([FirstPromise, "Ack 0x100000000", "Ack 0x100000000"], link.Says());
+        link.Hears(CoreScript.Packet("Inform", Z(1, 3)));
+        Assert.Empty(link.Says());
+        Assert.Equal([Z(1, 1), Z(1, 2), Z(1, 3)], script.Delivered.Select(static entry => entry.Zxid));
+        link.Hears(CoreScript.Packet("Inform", Z(1, 5)));
+        Assert.True(link.IsClosed);
+    }
+
+    [Fact]
+    public void Follower_leaves_a_leader_that_is_silent_for_syncLimit()
+    {
+        (CoreScript script, ScriptLink link) = Serving();
+        script.Advance(4000);
+        link.Hears("Ping 0x100000000");
+        script.Advance(4900);
+        Assert.Equal(PeerState.Following, script.Core.Status.State);
+        script.Advance(200);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+        Assert.True(link.IsClosed);
+    }
+
+    [Fact]
+    public void Unreachable_leader_causes_a_new_election()
+    {
+        var script = new CoreScript(sid: 1);
+        script.Vote(from: 2, leader: 2);
+        script.Turn(static core => core.LeaderUnreachable(2));
+        Assert.Equal(["Following begins", "Looking begins"], script.Told);
+    }
+}

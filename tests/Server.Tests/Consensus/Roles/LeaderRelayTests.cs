@@ -1,0 +1,329 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Tests.Consensus.World;
+
+namespace Coordination.Server.Tests.Consensus;
+
+/// <summary>How a leader handles syncs, forwarded requests and timeouts, and when it steps down.</summary>
+public sealed class LeaderRelayTests
+{
+    // Session 7, request 1, setData.
+    private const string Header = "00000000000000070000000100000005";
+
+    private static (CoreScript Script, ScriptLink[] Followers) Established(
+        bool isOwn = true, int followers = 2, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
+    {
+        var script = new CoreScript(sid: followers + 1, voters: followers + 1, observers, options: options);
+        for (long sid = 1; sid <= followers; sid++)
+            script.Vote(from: sid, leader: followers + 1);
+        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.Comes(isOwn, sid, accepted: 0))];
+        foreach (ScriptLink link in links)
+            link.Hears("AckEpoch 0x0 00000000");
+        foreach (ScriptLink link in links)
+            link.Hears("Ack 0x100000000", "Ack 0x100000000");
+
+        foreach (ScriptLink link in links)
+            link.Says();
+        Assert.True(script.Core.MayPropose);
+        return (script, links);
+    }
+
+    [Fact]
+    public void Local_sync_is_confirmed_when_a_quorum_answers_a_later_ping()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(followers: 4);
+        script.Turn(static core => core.ConfirmSync(null));
+        Assert.DoesNotContain("sync confirmed", script.Told);
+        Assert.All(followers, static follower => Assert.Equal(["Ping 0x100000000"], follower.Says()));
+        followers[0].Hears("Ping 0x100000000");
+        Assert.DoesNotContain("sync confirmed", script.Told);
+        followers[3].Hears("Ping 0x100000000");
+        Assert.Single(script.Told, static told => told == "sync confirmed");
+    }
+
+    [Fact]
+    public void Reply_to_an_earlier_ping_does_not_confirm_a_sync()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        script.Advance(500);
+        script.Turn(static core => core.ConfirmSync(null));
+        Assert.Equal(["Ping 0x100000000", "Ping 0x100000000"], followers[0].Says());
+        followers[0].Hears("Ping 0x100000000");
+        Assert.DoesNotContain("sync confirmed", script.Told);
+        followers[0].Hears("Ping 0x100000000");
+        Assert.Contains("sync confirmed", script.Told);
+    }
+
+    [Fact]
+    public void Learner_sync_is_answered_after_the_commits_that_precede_it()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        Zxid zxid = script.Propose();
+        script.Turn(core => core.ConfirmSync(followers[0].Link));
+        followers[0].Says();
+        followers[1].Hears("Ping 0x100000001");
+        Assert.Empty(followers[0].Says());
+        followers[1].Hears($"Ack {zxid}");
+        Assert.Equal([$"Commit {zxid}", "Sync 0x0"], followers[0].Says());
+    }
+
+    [Fact]
+    public void Proposal_and_commit_go_first_to_the_follower_that_forwarded_the_request()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        followers[1].Hears($"Request -1 {Header}AA");
+        script.SentTo.Clear();
+        Zxid zxid = script.Propose();
+        Assert.Equal([2L, 1L], script.SentTo);
+        followers[0].Hears($"Ack {zxid}");
+        Assert.Equal([2L, 1L, 2L, 1L], script.SentTo);
+    }
+
+    [Fact]
+    public void Requests_from_an_Apache_follower_wait_for_its_pending_sync()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
+        script.Turn(core => core.ConfirmSync(followers[0].Link));
+        followers[0].Hears($"Request -1 {Header}AA", $"Request -1 {Header}BB");
+        followers[1].Hears($"Request -1 {Header}CC");
+        Assert.Equal([$"request {Header}CC"], script.Told.FindAll(static told => told.StartsWith("request", StringComparison.Ordinal)));
+        followers[1].Hears("Ping 0x100000000");
+        Assert.Equal(
+            [$"request {Header}CC", $"request {Header}AA", $"request {Header}BB"],
+            script.Told.FindAll(static told => told.StartsWith("request", StringComparison.Ordinal)));
+    }
+
+    /// <summary>One of the queued requests may create that session, and an early revalidation would report it as missing.</summary>
+    [Fact]
+    public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
+        script.Turn(core => core.ConfirmSync(followers[0].Link));
+        script.Told.Clear();
+        followers[0].Hears($"Request -1 {Header}AA", "Revalidate -1 000000000000000700000BB8");
+        Assert.Equal(["touches 000000000000000700000BB8"], script.Told);
+        followers[1].Hears("Ping 0x100000000");
+        Assert.Equal(["touches 000000000000000700000BB8", $"request {Header}AA", "revalidate 7"], script.Told);
+    }
+
+    [Fact]
+    public void Malformed_request_after_a_pending_sync_closes_only_the_senders_link()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
+        script.Turn(core => core.ConfirmSync(followers[0].Link));
+        followers[0].Hears("Request -1");
+        Assert.Equal(LinkCloseReason.Violation, followers[0].Link.Close);
+        followers[1].Hears("Ping 0x100000000");
+        Assert.False(followers[1].IsClosed);
+        Assert.True(script.Core.MayPropose);
+    }
+
+    [Fact]
+    public void Link_is_closed_when_requests_queued_behind_a_sync_exceed_the_byte_limit()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false, options: static options => options with { MaxHeldBytes = 160 });
+        script.Turn(core => core.ConfirmSync(followers[0].Link));
+        for (int i = 0; i < 4; i++)
+            followers[0].Hears($"Request -1 {Header}AABBCCDD");
+        Assert.False(followers[0].IsClosed);
+        followers[0].Hears($"Request -1 {Header}AABBCCDD");
+        Assert.True(followers[0].IsClosed);
+        followers[1].Hears("Ping 0x100000000");
+        Assert.DoesNotContain(script.Told, static told => told.StartsWith("request", StringComparison.Ordinal));
+        Assert.True(script.Core.MayPropose);
+    }
+
+    [Fact]
+    public void Session_touches_and_revalidations_are_passed_to_the_replica()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        script.Advance(500);
+        followers[0].Says();
+        followers[0].Hears("Ping 0x100000000 0000000000000007000003E8", "Revalidate -1 000000000000000900000BB8");
+        Assert.Contains("touches 0000000000000007000003E8", script.Told);
+        Assert.Contains("revalidate 9", script.Told);
+        script.Turn(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
+        Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].Says());
+    }
+
+    /// <summary>Otherwise Apache would drop the second response for session 7, wait for it forever and drop all other responses.</summary>
+    [Fact]
+    public void Apache_observer_master_receives_revalidation_responses_in_request_order()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(
+            isOwn: false, options: static options => options with { HasObserverMasters = true });
+        followers[0].Hears(
+            "Revalidate -1 0000000000000007000003E8", "Revalidate -1 0000000000000008000003E8", "Revalidate -1 0000000000000007000003E8");
+        foreach (long session in new[] { 7L, 7L, 8L })
+            script.Turn(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
+        Assert.Equal(
+            ["Revalidate -1 000000000000000701", "Revalidate -1 000000000000000801", "Revalidate -1 000000000000000701"], followers[0].Says());
+    }
+
+    [Fact]
+    public void Leader_steps_down_after_a_tick_without_a_quorum()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        script.Turn(core => core.Lost(followers[0].Link));
+        script.Advance(3000);
+        Assert.True(script.Core.MayPropose);
+        script.Turn(core => core.Lost(followers[1].Link));
+        script.Advance(1500);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+    }
+
+    [Fact]
+    public void Leader_steps_down_immediately_when_its_voters_start_a_later_election()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        Looks(1, later: 1);
+        Assert.True(script.Core.MayPropose);
+        script.Turn(core => core.Lost(followers[0].Link));
+        Looks(1, later: 1);
+        Looks(2, later: 0);
+        script.Turn(core => core.Lost(followers[1].Link));
+        Looks(2, later: 0);
+        Assert.True(script.Core.MayPropose);
+        Looks(2, later: 1);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+
+        void Looks(long sid, long later) => script.Turn(core => core.Receive(
+            sid, new ElectionNotification(PeerState.Looking, sid, default, core.Election.Round + later, 1, ElectionNotification.CurrentVersion, "version=0")));
+    }
+
+    [Fact]
+    public void Leader_disconnects_a_learner_that_is_silent_or_stops_acknowledging()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established();
+        script.Propose();
+        for (int i = 0; i < 6; i++)
+        {
+            script.Advance(1000);
+            followers[0].Hears("Ping 0x100000001");
+            followers[1].Hears("Ping 0x100000001", "Ack 0x100000001");
+        }
+
+        Assert.True(followers[0].IsClosed);
+        Assert.False(followers[1].IsClosed);
+        for (int i = 0; i < 6; i++)
+            script.Advance(1000);
+        Assert.True(followers[1].IsClosed);
+    }
+
+    [Fact]
+    public void Leader_without_followers_steps_down_after_initLimit()
+    {
+        var script = new CoreScript(sid: 2);
+        script.Vote(from: 1, leader: 2);
+        script.Advance(9900);
+        Assert.Equal(PeerState.Leading, script.Core.Status.State);
+        script.Advance(200);
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+    }
+
+    [Fact]
+    public void Learner_that_connects_during_the_election_is_kept_only_if_the_server_soon_leads()
+    {
+        var script = new CoreScript(sid: 2);
+        ScriptLink early = script.Comes(isOwn: true, sid: 1, accepted: 0);
+        Assert.False(early.IsClosed);
+        script.Vote(from: 1, leader: 2);
+        Assert.Equal(["LeaderInfo 0x100000000 00010001"], early.Says());
+
+        var late = new CoreScript(sid: 2);
+        ScriptLink left = late.Comes(isOwn: true, sid: 1, accepted: 0);
+        late.Advance(1500);
+        Assert.True(left.IsClosed);
+
+        var other = new CoreScript(sid: 1);
+        ScriptLink wrong = other.Comes(isOwn: true, sid: 2, accepted: 0);
+        other.Vote(from: 2, leader: 2);
+        Assert.True(wrong.IsClosed);
+    }
+
+    [Fact]
+    public void Leader_persists_a_voters_higher_epoch_and_then_steps_down()
+    {
+        (CoreScript script, _) = Established();
+        script.HoldsDisk = true;
+        script.DiskOrders.Clear();
+        ScriptLink ahead = script.Comes(isOwn: true, sid: 1, accepted: 9);
+        Assert.True(ahead.IsClosed);
+        Assert.Equal((9, 1), (script.DiskOrders[0].AcceptedEpoch, script.DiskOrders[0].CurrentEpoch));
+        Assert.Equal(PeerState.Leading, script.Core.Status.State);
+        script.Release();
+        Assert.Equal(PeerState.Looking, script.Core.Status.State);
+        Assert.Equal(9, script.Core.Epochs.Accepted);
+    }
+
+    [Theory]
+    [InlineData(4, 9)] // not a voter
+    [InlineData(1, 2_000_000_000)] // implausibly high
+    public void Leader_ignores_a_higher_epoch_that_is_implausible_or_from_a_non_voter(long sid, int accepted)
+    {
+        (CoreScript script, _) = Established(observers: 1);
+        ScriptLink ahead = script.Comes(isOwn: true, sid, accepted, isObserver: sid == 4);
+        Assert.True(ahead.IsClosed);
+        script.Advance(100);
+        Assert.True(script.Core.MayPropose);
+        Assert.Equal(1, script.Core.Epochs.Accepted);
+    }
+
+    [Fact]
+    public void Designated_successor_leads_without_an_election()
+    {
+        var script = new CoreScript(sid: 1, voters: 3);
+        script.Vote(from: 3, leader: 3);
+        script.Vote(from: 2, leader: 3);
+        ScriptLink link = script.Reaches();
+        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1", "256 -1 0000000000000001");
+        Assert.Equal((PeerState.Leading, 1L), (script.Core.Status.State, script.Core.Status.Leader));
+    }
+
+    [Fact]
+    public void Leader_starts_a_new_epoch_at_the_zxid_counter_limit()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { CounterLimit = 3 });
+        Zxid last = default;
+        while (script.Core.MayPropose)
+        {
+            last = script.Propose();
+            followers[0].Hears($"Ack {last}");
+        }
+
+        Assert.Equal(3u, last.Counter);
+        Assert.Equal((PeerState.Leading, 3L, false), (script.Core.Status.State, script.Core.Status.Leader, script.Core.Status.IsEstablished));
+        ScriptLink[] again = [script.Comes(isOwn: true, 1, accepted: 1), script.Comes(isOwn: true, 2, accepted: 1)];
+        again[0].Hears($"AckEpoch {last} 00000001", "Ack 0x200000000");
+        Assert.Equal(Zxid.Create(2, 1), script.Propose());
+    }
+
+    [Fact]
+    public void Reconfiguration_is_committed_and_activated_only_with_both_quorums()
+    {
+        (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { ReconfigEnabled = true });
+        ScriptLink joiner = script.Comes(isOwn: true, sid: 4, accepted: 0);
+        joiner.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
+        ScriptLink second = script.Comes(isOwn: true, sid: 5, accepted: 0);
+        second.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
+        Zxid before = script.Propose();
+        Zxid change = before.Next;
+        QuorumConfiguration five = new SmallWorld(5).Configuration.WithVersion(change.Value);
+        script.Turn(core =>
+        {
+            byte[] bytes = new Entry(change, 0).ToBytes();
+            core.Outbox.Log.Add(change, bytes);
+            core.ProposeConfiguration(change, bytes, five);
+        });
+        followers[0].Hears($"Ack {before}");
+        Assert.Equal(before, script.Core.LastCommitted);
+        followers[0].Says();
+        followers[0].Hears($"Ack {change}");
+        Assert.Equal(before, script.Core.LastCommitted);
+        joiner.Hears($"Ack {change}");
+        Assert.Equal(change, script.Core.LastCommitted);
+        Assert.Equal([$"CommitAndActivate {change} 0000000000000003"], followers[0].Says());
+        Assert.Equal(five.Version, script.Core.Membership.Committed.Version);
+        Assert.Contains($"configuration {change.Value:x}", script.Told);
+    }
+}

@@ -1,0 +1,368 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Tests.Consensus.World;
+
+namespace Coordination.Server.Tests.Consensus;
+
+/// <summary>The packets that an observer master sends to its observers, and those that it relays between them and the leader.</summary>
+public sealed class ObserverMasterScriptTests
+{
+    // Session 7, request 1, sync of "/".
+    private const string Sync = "Request -1 00000000000000070000000100000009000000012F";
+
+    private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
+
+    /// <summary>Creates server 1 of two voters as a follower of server 2, in the epoch after <paramref name="last"/>.</summary>
+    private static (CoreScript Script, ScriptLink Leader) Following(Zxid last = default, Func<ZabOptions, ZabOptions>? options = null)
+    {
+        int epoch = last.Epoch + 1;
+        CoreScript script = Looking(last, options);
+        ScriptLink leader = script.Reaches();
+        leader.Hears($"LeaderInfo {Z(epoch, 0)} 00010001", $"Diff {last}", $"NewLeader {Z(epoch, 0)}", "UpToDate -1");
+        leader.Says();
+        Assert.True(script.Core.Status.IsEstablished);
+        return (script, leader);
+    }
+
+    private static CoreScript Looking(Zxid last = default, Func<ZabOptions, ZabOptions>? options = null)
+    {
+        ZabOptions Adapt(ZabOptions some) => (options?.Invoke(some) ?? some) with { HasObserverMasters = true };
+        var script = new CoreScript(sid: 1, voters: 2, observers: 3, last, last.Epoch, last.Epoch, Adapt);
+        script.Vote(from: 2, leader: 2, last, last.Epoch);
+        Assert.True(script.IsConnecting);
+        return script;
+    }
+
+    private static ScriptLink Comes(CoreScript script, long sid = 3, bool isOwn = true, int accepted = 0) =>
+        script.Comes(isOwn, sid, accepted, isObserver: true, isForObservers: true);
+
+    private static ScriptLink Served(CoreScript script, long sid = 3, bool isOwn = true)
+    {
+        ScriptLink observer = Comes(script, sid, isOwn);
+        Zxid beginning = Z(script.Core.Status.Epoch, 0);
+        observer.Hears($"AckEpoch {script.Core.History.Committed} 00000000", $"Ack {beginning}", $"Ack {beginning}");
+        Assert.Equal("UpToDate -1", observer.Says()[^1]);
+        return observer;
+    }
+
+    private static bool All(long sid) => true;
+
+    private static void Commit(ScriptLink leader, Zxid zxid) => leader.Hears(CoreScript.Packet("Proposal", zxid), $"Commit {zxid}");
+
+    [Fact]
+    public void Observer_receives_only_committed_entries()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        Commit(leader, Z(1, 1));
+        leader.Hears(CoreScript.Packet("Proposal", Z(1, 2)));
+        ScriptLink observer = Comes(script);
+        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.Says());
+        observer.Hears("AckEpoch 0x100000000 FFFFFFFF");
+        Assert.Equal(["Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "NewLeader 0x100000000 config"], observer.Says());
+
+        leader.Hears("Commit 0x100000002", CoreScript.Packet("Proposal", Z(1, 3)));
+        Assert.Equal([CoreScript.Packet("Inform", Z(1, 2))], observer.Says());
+        observer.Hears("Ack 0x100000000");
+        Assert.Equal(["UpToDate -1"], observer.Says());
+        observer.Hears("Ack 0x100000000");
+        Assert.Empty(observer.Says());
+        leader.Hears("Commit 0x100000003");
+        Assert.Equal([CoreScript.Packet("Inform", Z(1, 3))], observer.Says());
+
+        // The follower sends its leader only acknowledgements: nothing about the observer.
+        Assert.DoesNotContain(leader.Says(), static packet => !packet.StartsWith("Ack", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(0, 0u)]
+    [InlineData(1, 5u)]
+    public void Observer_with_an_Apache_snapshot_of_an_empty_epoch_synchronizes_without_waiting_for_a_write(int epoch, uint counter)
+    {
+        (CoreScript script, ScriptLink leader) = Following(Z(epoch, counter));
+        ScriptLink observer = Comes(script, accepted: epoch + 1);
+        observer.Says();
+        observer.Hears($"AckEpoch {Z(epoch + 1, 0)} FFFFFFFF");
+        Assert.Equal([$"Diff {Z(epoch, counter)}", $"NewLeader {Z(epoch + 1, 0)} config"], observer.Says());
+        Commit(leader, Z(epoch + 1, 1));
+        Assert.Equal([CoreScript.Packet("Inform", Z(epoch + 1, 1))], observer.Says());
+    }
+
+    [Fact]
+    public void Observer_master_announces_the_Apache_protocol_version_under_an_Apache_leader()
+    {
+        CoreScript script = Looking();
+        ScriptLink leader = script.Reaches();
+        leader.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        Assert.Equal(["LeaderInfo 0x100000000 00010000"], Comes(script).Says());
+    }
+
+    [Fact]
+    public void Observer_that_connects_early_waits_until_its_master_serves()
+    {
+        CoreScript script = Looking();
+        ScriptLink leader = script.Reaches();
+        ScriptLink observer = Comes(script);
+        leader.Hears("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000");
+        Assert.Empty(observer.Says());
+        leader.Hears("UpToDate -1");
+        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.Says());
+
+        ScriptLink late = Comes(Looking());
+        Assert.False(late.IsClosed);
+    }
+
+    [Fact]
+    public void Waiting_observers_do_not_use_the_connection_slots_of_followers()
+    {
+        CoreScript script = new(sid: 3, voters: 3, observers: 1, options: static options => options with { HasObserverMasters = true });
+        ScriptLink[] strangers = [.. Enumerable.Range(300, 256).Select(sid => Comes(script, sid))];
+        Assert.Equal((false, true), (strangers[254].IsClosed, strangers[255].IsClosed));
+        ScriptLink follower = script.Comes(isOwn: true, sid: 1, accepted: 0);
+        Assert.False(follower.IsClosed);
+        script.Vote(from: 1, leader: 3);
+        script.Vote(from: 2, leader: 3);
+        Assert.Equal(PeerState.Leading, script.Core.Status.State);
+        Assert.Equal((true, false), (strangers[0].IsClosed, follower.IsClosed));
+    }
+
+    [Fact]
+    public void Sync_and_revalidation_responses_reach_their_requester_after_earlier_commits()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        ScriptLink observer = Served(script);
+        script.Turn(static core => core.TryForward(new ForwardedRequestHeader(8, 1, OpCode.Sync), [0, 0, 0, 1, 0x2F], null));
+        script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
+        observer.Hears(Sync, "Revalidate -1 0000000000000007000003E8");
+        Assert.Equal(
+            [
+                "Request -1 00000000000000080000000100000009000000012F", "Revalidate -1 0000000000000008000003E8", Sync,
+                "Revalidate -1 0000000000000007000003E8",
+            ],
+            leader.Says());
+
+        script.Told.Clear();
+        leader.Hears("Sync 0x0", "Revalidate -1 000000000000000801");
+        Assert.Equal(["sync answered", "revalidated 8 True"], script.Told);
+        Assert.Empty(observer.Says());
+        leader.HearsAtOnce(CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "Sync 0x0");
+        leader.HearsAtOnce(CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000002", "Revalidate -1 000000000000000701");
+        Assert.Equal(
+            [CoreScript.Packet("Inform", Z(1, 1)), "Sync 0x0", CoreScript.Packet("Inform", Z(1, 2)), "Revalidate -1 000000000000000701"], observer.Says());
+        Assert.Equal(2, script.Told.Count);
+    }
+
+    /// <summary>
+    /// The zxid lets the leader recognize late requests from a client's previous server. An Apache leader does not read the field.
+    /// </summary>
+    /// <param name="version">The protocol version that the leader announces.</param>
+    /// <param name="told">The zxid expected in the forwarded requests.</param>
+    [Theory]
+    [InlineData("00010001", "0x100000005")]
+    [InlineData("00010000", "-1")]
+    public void Forwarded_requests_carry_their_zxid_only_to_a_Coordination_leader(string version, string told)
+    {
+        CoreScript script = Looking();
+        ScriptLink leader = script.Reaches();
+        leader.Hears($"LeaderInfo 0x100000000 {version}", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        ScriptLink observer = Served(script);
+        leader.Says();
+        const string Write = "00000000000000070000000200000005AA";
+        script.Turn(static core => core.TryForward(new ForwardedRequestHeader(7, 2, OpCode.SetData), [0xAA], null, Z(1, 5)));
+        observer.Hears($"Request 0x100000005 {Write}");
+        Assert.Equal([$"Request {told} {Write}", $"Request {told} {Write}"], leader.Says());
+    }
+
+    /// <summary>A Coordination leader confirms a live session immediately, but asks a quorum before it reports an expired one.</summary>
+    [Fact]
+    public void Revalidation_responses_reach_their_requester_in_any_order()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        ScriptLink observer = Served(script);
+        observer.Hears("Revalidate -1 0000000000000007000003E8");
+        script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
+
+        // A client moves from the observer to this server. Responses for the same session keep their order.
+        observer.Hears("Revalidate -1 0000000000000009000003E8");
+        script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(9, 1000)));
+        script.Told.Clear();
+        leader.Hears("Revalidate -1 000000000000000801");
+        Assert.Equal(["revalidated 8 True"], script.Told);
+        Assert.Empty(observer.Says());
+        leader.Hears("Revalidate -1 000000000000000901");
+        Assert.Equal(["Revalidate -1 000000000000000901"], observer.Says());
+        leader.Hears("Revalidate -1 000000000000000901", "Revalidate -1 000000000000000700");
+        Assert.Equal(["Revalidate -1 000000000000000700"], observer.Says());
+        Assert.Equal(["revalidated 8 True", "revalidated 9 True"], script.Told);
+    }
+
+    [Fact]
+    public void Requests_and_revalidations_from_an_Apache_observer_wait_for_its_pending_sync()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        ScriptLink observer = Served(script, isOwn: false);
+        const string Write = "Request -1 00000000000000070000000200000002000000022F61FFFFFFFF";
+        const string Question = "Revalidate -1 0000000000000007000003E8";
+        observer.Hears(Sync, Write, Question);
+        Assert.Equal([Sync], leader.Says());
+        leader.Hears("Sync 0x0");
+        Assert.Equal([Write, Question], leader.Says());
+    }
+
+    [Fact]
+    public void Malformed_request_closes_only_the_observers_link()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        ScriptLink observer = Served(script, isOwn: false);
+        ScriptLink other = Served(script, sid: 4);
+        observer.Hears(Sync, "Request -1");
+        Assert.Equal(LinkCloseReason.Violation, observer.Link.Close);
+        leader.Hears("Sync 0x0");
+        Assert.Equal((false, false, PeerState.Following), (leader.IsClosed, other.IsClosed, script.Core.Status.State));
+    }
+
+    [Fact]
+    public void Observer_master_waits_for_an_observer_that_is_ahead_and_truncates_a_diverged_observer()
+    {
+        (CoreScript script, ScriptLink leader) = Following(Z(1, 3));
+        Commit(leader, Z(2, 1));
+        ScriptLink ahead = Comes(script, sid: 3);
+        ahead.Says();
+        ahead.Hears("AckEpoch 0x200000002 FFFFFFFF");
+        Assert.Empty(ahead.Says());
+        Commit(leader, Z(2, 2));
+        Assert.Equal(["Diff 0x200000002", "NewLeader 0x200000000 config"], ahead.Says());
+
+        (script, _) = Following(Z(1, 3));
+        ScriptLink astray = Comes(script, sid: 4);
+        astray.Says();
+        astray.Hears("AckEpoch 0x100000005 00000001");
+        Assert.Equal(["Truncate 0x100000003", "NewLeader 0x200000000 config"], astray.Says());
+    }
+
+    [Fact]
+    public void Observer_master_rejects_voters_higher_epochs_and_observers_over_the_limit()
+    {
+        (CoreScript script, _) = Following(options: static options => options with { MaxObservers = 2 });
+        ScriptLink first = Served(script, sid: 3);
+        ScriptLink second = Served(script, sid: 4);
+        Assert.True(Comes(script, sid: 5).IsClosed);
+        ScriptLink again = Comes(script, sid: 4);
+        Assert.Equal((false, true, false), (first.IsClosed, second.IsClosed, again.IsClosed));
+        Assert.True(script.Comes(isOwn: true, sid: 6, accepted: 0, isObserver: false, isForObservers: true).IsClosed);
+        Assert.True(Comes(script, sid: 3, accepted: 2).IsClosed);
+    }
+
+    [Fact]
+    public void Observer_master_drops_the_observer_with_the_largest_backlog_when_their_total_exceeds_the_limit()
+    {
+        (CoreScript script, ScriptLink leader) = Following(options: static options => options with { MaxObserversBytes = 2000 });
+        ScriptLink[] observers = [Served(script, sid: 3), Served(script, sid: 4), Served(script, sid: 5)];
+        int waiting = 0;
+        for (uint i = 1; !observers[2].IsClosed; i++)
+        {
+            Assert.True(waiting <= 2000);
+            observers[0].Says();
+            if (i > 3)
+                observers[1].Says();
+            Commit(leader, Z(1, i));
+            if (Waiting() > 2000)
+            {
+                // Observers get one tick to read their backlog.
+                Assert.DoesNotContain(observers, static observer => observer.IsClosed);
+                script.Advance(1000);
+                leader.Hears("Ping 0x100000000");
+                script.Advance(500);
+            }
+
+            waiting = Waiting();
+        }
+
+        int Waiting() => observers.Sum(static observer => observer.Link.Output.Length);
+
+        Assert.Equal((false, false, 0), (observers[0].IsClosed, observers[1].IsClosed, observers[2].Link.Output.Length));
+
+        // A new observer is not synchronized while others have a backlog.
+        observers[0].Says();
+        observers[1].Says();
+        observers[1].Link.Unsent = 1001;
+        ScriptLink late = Comes(script, sid: 6);
+        late.Says();
+        late.Hears("AckEpoch 0x0 00000000");
+        Assert.Empty(script.Transfers);
+        observers[1].Link.Unsent = 0;
+        leader.Hears("Ping 0x100000000");
+        script.Advance(500);
+        Assert.Single(script.Transfers);
+    }
+
+    [Fact]
+    public void Silent_observer_is_disconnected_and_a_responsive_one_stays()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        ScriptLink silent = Served(script, sid: 3);
+        ScriptLink lively = Served(script, sid: 4);
+        for (int i = 0; i < 12; i++)
+        {
+            leader.Hears("Ping 0x100000000");
+            script.Advance(500);
+            Assert.Equal(["Ping 0x0"], lively.Says());
+            lively.Hears("Ping 0x0 0000000000000007000003E8");
+        }
+
+        Assert.Equal((true, false), (silent.IsClosed, lively.IsClosed));
+        Assert.Contains("touches 0000000000000007000003E8", script.Told);
+        Assert.Equal(PeerState.Following, script.Core.Status.State);
+    }
+
+    [Fact]
+    public void Observers_are_disconnected_when_the_leader_changes_and_notified_of_a_graceful_transfer()
+    {
+        (CoreScript script, ScriptLink leader) = Following();
+        ScriptLink observer = Served(script);
+        script.Turn(core => core.Lost(leader.Link));
+        Assert.True(observer.IsClosed);
+        Assert.Empty(observer.Says());
+
+        (script, leader) = Following();
+        observer = Served(script);
+        leader.HearsAtOnce(CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "256 -1 0000000000000001");
+        Assert.Equal([CoreScript.Packet("Inform", Z(1, 1)), "256 -1 0000000000000001"], observer.Says());
+        Assert.True(observer.IsClosed);
+    }
+
+    [Fact]
+    public void Observer_tries_each_follower_before_the_leader()
+    {
+        QuorumConfiguration configuration = new SmallWorld(4, 1).Configuration;
+        var choice = new MasterChoice(own: 5);
+        List<long?> tried = [];
+        for (int i = 0; i < 5; i++)
+        {
+            tried.Add(choice.Next(configuration, leader: 2, All));
+            choice.Fail();
+        }
+
+        Assert.Equal(new long?[] { 1, 3, 4 }, tried[..3].Order());
+        Assert.Null(tried[3]);
+        Assert.NotNull(tried[4]);
+
+        // The leader is the fallback only after consecutive failures, not on every fourth attempt.
+        choice.Succeed();
+        for (int i = 0; i < 8; i++)
+        {
+            Assert.NotNull(choice.Next(configuration, leader: 2, All));
+            choice.Fail();
+            choice.Succeed();
+        }
+
+        // Losing a master after it has served is not a failure. Unreachable servers are skipped.
+        long? served = choice.Next(configuration, leader: 2, All);
+        choice.MoveOn();
+        Assert.NotEqual(served, choice.Next(configuration, leader: 2, All));
+        Assert.Equal(4, choice.Next(configuration, leader: 2, static sid => sid == 4));
+        Assert.Null(choice.Next(configuration, leader: 2, static _ => false));
+
+        Assert.Null(choice.Next(new SmallWorld(1, 1).Configuration, leader: 1, All));
+        Assert.NotEqual(new MasterChoice(own: 6).Next(configuration, leader: 2, All), new MasterChoice(own: 7).Next(configuration, leader: 2, All));
+    }
+}

@@ -1,0 +1,65 @@
+using Coordination.Server.Diagnostics;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Server.Tests.Hosting;
+
+public sealed class LogThrottleTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly List<(string Kind, long LeftOut)> _summaries = [];
+    private readonly LogThrottle _throttle;
+
+    public LogThrottleTests() => _throttle = new LogThrottle(_time, (kind, leftOut) => _summaries.Add((kind, leftOut)));
+
+    [Fact]
+    public void Ten_thousand_messages_produce_one_line_and_one_summary()
+    {
+        int said = Enumerable.Range(0, 10_000).Count(_ => _throttle.MaySay("silent"));
+        Assert.Equal(1, said);
+        Assert.Empty(_summaries);
+
+        _time.Advance(LogThrottle.Interval);
+        Assert.Equal([("silent", 9_999L)], _summaries);
+    }
+
+    [Fact]
+    public void Single_message_has_no_summary_and_the_next_interval_logs_again()
+    {
+        Assert.True(_throttle.MaySay("silent"));
+        _time.Advance(LogThrottle.Interval);
+        Assert.Empty(_summaries);
+        Assert.True(_throttle.MaySay("silent"));
+    }
+
+    [Fact]
+    public void Each_kind_of_message_has_its_own_count_and_limit()
+    {
+        Assert.True(_throttle.MaySay("silent"));
+        Assert.True(_throttle.MaySay("expired", perInterval: 2));
+        Assert.True(_throttle.MaySay("expired", perInterval: 2));
+        Assert.False(_throttle.MaySay("expired", perInterval: 2));
+
+        _throttle.Flush();
+        Assert.Equal([("expired", 1L)], _summaries);
+    }
+
+    /// <summary>An unhandled exception on the timer thread would end the process.</summary>
+    [Fact]
+    public void Exception_from_the_logger_during_a_summary_is_swallowed()
+    {
+        int tried = 0;
+        LogThrottle throttle = new(_time, (_, _) =>
+        {
+            tried++;
+            throw new InvalidOperationException("the test is over");
+        });
+        throttle.MaySay("silent");
+        throttle.MaySay("silent");
+        _time.Advance(LogThrottle.Interval);
+        throttle.MaySay("silent");
+        throttle.MaySay("silent");
+        throttle.Flush();
+        Assert.Equal(2, tried);
+    }
+}

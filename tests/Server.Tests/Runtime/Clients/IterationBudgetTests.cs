@@ -1,0 +1,99 @@
+using Coordination.Protocol;
+using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Clients;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>A pipeline of slow requests delays other clients by only a few of those requests.</summary>
+public sealed class IterationBudgetTests : IDisposable
+{
+    private const int Requests = 200;
+
+    private readonly TempDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task Connection_yields_when_its_requests_use_up_the_iteration_budget()
+    {
+        LinuxOnly.Require();
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new HastyTime());
+        using RawClient client = await server.ConnectAsync(60_000);
+
+        List<long> received = [];
+        TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        int LookOnceATurn(Replica replica, ClientTraffic traffic)
+        {
+            received.Add(replica.Statistics.PacketsReceived);
+            if (received[^1] - received[0] < Requests)
+                _ = server.Host.CallAsync(LookOnceATurn);
+            else
+                all.SetResult();
+            return 0;
+        }
+
+        // Block the loop until the requests have arrived, so that the fast clock does not expire the session.
+        using ManualResetEventSlim sent = new();
+        Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
+        using FrameBuffer pipeline = new();
+        for (int i = 0; i < Requests; i++)
+            RawClient.WriteFrame(pipeline, i, OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/zookeeper"));
+        await client.SendBytesAsync(pipeline.WrittenMemory);
+        sent.Set();
+        Assert.Equal(0, await begun);
+        for (int i = 0; i < Requests; i++)
+            Assert.Equal(i, (await client.ReadReplyAsync())!.Header.Xid);
+
+        await all.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
+        long most = received.Zip(received.Skip(1), static (before, after) => after - before).Max();
+        Assert.InRange(most, 1, 4);
+    }
+
+    [Fact]
+    public async Task Reads_queued_after_a_write_also_yield_at_the_iteration_budget()
+    {
+        LinuxOnly.Require();
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new HastyTime());
+        using RawClient client = await server.ConnectAsync(60_000);
+        const int reads = 100;
+
+        List<long> sent = [];
+        TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        int LookOnceATurn(Replica replica, ClientTraffic traffic)
+        {
+            // The fast clock also advances during the fsync, so keep the session from expiring.
+            replica.Excuse(replica.Links.Single());
+            sent.Add(replica.Statistics.PacketsSent);
+            if (sent[^1] - sent[0] < reads + 1)
+                _ = server.Host.CallAsync(LookOnceATurn);
+            else
+                all.SetResult();
+            return 0;
+        }
+
+        using ManualResetEventSlim written = new();
+        Task<int> begun = server.Host.CallAsync((replica, traffic) => written.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
+        using FrameBuffer pipeline = new();
+        RawClient.WriteFrame(pipeline, 0, OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
+        for (int i = 1; i <= reads; i++)
+            RawClient.WriteFrame(pipeline, i, OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/zookeeper"));
+        await client.SendBytesAsync(pipeline.WrittenMemory);
+        written.Set();
+        Assert.Equal(0, await begun);
+        for (int i = 0; i <= reads; i++)
+            Assert.Equal(i, (await client.ReadReplyAsync())!.Header.Xid);
+
+        await all.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
+        long most = sent.Zip(sent.Skip(1), static (before, after) => after - before).Max();
+        Assert.InRange(most, 1, 6);
+    }
+
+    /// <summary>A clock that jumps 3 ms ahead each time it is read.</summary>
+    private sealed class HastyTime : TimeProvider
+    {
+        private long _lead;
+
+        public override long GetTimestamp() => base.GetTimestamp() + (Interlocked.Increment(ref _lead) * 3 * TimestampFrequency / 1000);
+    }
+}

@@ -1,0 +1,70 @@
+using Coordination.Server.Runtime;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>
+/// A late tick means that the server was paused. It then gets a grace period to read its sockets before it expires sessions.
+/// </summary>
+public sealed class PauseGraceTests
+{
+    private readonly PauseGrace _grace = new();
+
+    [Fact]
+    public void Punctual_tick_runs_and_a_late_tick_is_deferred_once()
+    {
+        Assert.Equal(1_000, _grace.Plan(1_000));
+        Assert.False(_grace.MayTick(999, 1_000));
+        Assert.True(_grace.MayTick(1_250, 1_000));
+
+        _grace.Plan(2_000);
+        Assert.False(_grace.MayTick(5_000, 2_000));
+        Assert.Equal(5_500, _grace.Plan(2_000));
+        Assert.False(_grace.MayTick(5_499, 2_000));
+        Assert.True(_grace.MayTick(5_500, 2_000));
+    }
+
+    /// <summary>All clients sent data during the first grace period, so no tick was due for a while.</summary>
+    [Fact]
+    public void Second_pause_gets_its_own_grace_period()
+    {
+        _grace.Plan(1_000);
+        Assert.False(_grace.MayTick(5_000, 1_000));
+        Assert.Equal(35_000, _grace.Plan(35_000));
+        Assert.False(_grace.MayTick(50_000, 35_000));
+        Assert.Equal(50_500, _grace.Plan(35_000));
+    }
+
+    [Fact]
+    public void Pause_during_a_grace_period_starts_another_one()
+    {
+        _grace.Plan(1_000);
+        Assert.False(_grace.MayTick(5_000, 1_000));
+        _grace.Plan(1_000);
+        Assert.False(_grace.MayTick(15_000, 1_000));
+        _grace.Plan(1_000);
+        Assert.True(_grace.MayTick(15_500, 1_000));
+    }
+
+    /// <summary>Such a tick was waiting for the disk, which means that the server was busy and not paused.</summary>
+    [Fact]
+    public void Tick_that_becomes_due_during_an_iteration_is_not_late()
+    {
+        _grace.Plan(9_000);
+        Assert.True(_grace.MayTick(8_000, 1_000));
+    }
+
+    [Fact]
+    public void Server_whose_ticks_are_always_late_still_runs_them()
+    {
+        long now = 1_000;
+        int ticks = 0;
+        for (int turn = 0; turn < 100; turn++)
+        {
+            long dueAt = _grace.Plan(now);
+            now = dueAt + 2_000;
+            ticks += _grace.MayTick(now, dueAt) ? 1 : 0;
+        }
+
+        Assert.InRange(ticks, 15, 50);
+    }
+}

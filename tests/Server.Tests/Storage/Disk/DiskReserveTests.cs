@@ -1,0 +1,122 @@
+using Coordination.Server.Storage;
+
+namespace Coordination.Server.Tests.Storage;
+
+public sealed class DiskReserveTests
+{
+    private const long Mebi = 1 << 20;
+    private const long Gibi = 1 << 30;
+
+    private readonly SimulatedDisk _disk = new();
+
+    [Theory]
+    [InlineData(10 * Gibi, Gibi / 2)]
+    [InlineData(100 * Gibi, Gibi)]
+    [InlineData(20 * Mebi, Mebi)]
+    public void Default_reserve_is_five_percent_of_the_file_system_and_at_most_one_GiB(long total, long mark)
+    {
+        _disk.Room = new DiskSpace(total, total);
+        DiskReserve reserve = Reserve(bytes: null);
+        Assert.False(reserve.Check());
+        Assert.Equal((mark, total - mark), (reserve.Mark, reserve.Room));
+    }
+
+    [Fact]
+    public void Writes_stop_below_the_reserve_and_resume_at_125_percent_of_it()
+    {
+        DiskReserve reserve = Reserve(100 * Mebi);
+        Assert.Equal((false, false), Look(100 * Mebi));
+        Assert.Equal((true, true), Look((100 * Mebi) - 1));
+        Assert.Equal((false, true), Look(110 * Mebi));
+        Assert.Equal((false, true), Look((125 * Mebi) - 1));
+        Assert.Equal((true, false), Look(125 * Mebi));
+        Assert.Equal((false, false), Look(101 * Mebi));
+
+        (bool Changed, bool IsReached) Look(long free)
+        {
+            _disk.Room = new DiskSpace(free, Gibi);
+            return (reserve.Check(), reserve.IsReached);
+        }
+    }
+
+    [Fact]
+    public void Last_quarter_of_the_reserve_is_for_sessions_and_snapshots_that_free_space_can_use_the_rest()
+    {
+        DiskReserve reserve = Reserve(100 * Mebi);
+        foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])
+            [(125 * Mebi, false, true), ((125 * Mebi) - 1, true, true), (25 * Mebi, true, true), ((25 * Mebi) - 1, true, false)])
+        {
+            _disk.Room = new DiskSpace(free, Gibi);
+            reserve.Check();
+            Assert.Equal((isShort, sessions), (reserve.IsShort, reserve.HasRoomForSessions));
+        }
+
+        _disk.Room = new DiskSpace(110 * Mebi, Gibi);
+        Assert.True(reserve.HasRoomForSnapshot(10 * Mebi, makesRoom: false));
+        Assert.False(reserve.HasRoomForSnapshot(11 * Mebi, makesRoom: false));
+        Assert.True(reserve.HasRoomForSnapshot(85 * Mebi, makesRoom: true));
+        Assert.False(reserve.HasRoomForSnapshot(86 * Mebi, makesRoom: true));
+    }
+
+    [Fact]
+    public void Snapshot_uses_the_reserve_only_if_writes_are_already_refused()
+    {
+        DiskReserve reserve = Reserve(100 * Mebi);
+        _disk.Room = new DiskSpace(120 * Mebi, Gibi);
+        reserve.Check();
+        Assert.True(reserve.HasRoomForSnapshot(20 * Mebi, makesRoom: true));
+        Assert.False(reserve.HasRoomForSnapshot(30 * Mebi, makesRoom: true));
+
+        _disk.Room = new DiskSpace(99 * Mebi, Gibi);
+        reserve.Check();
+        Assert.True(reserve.HasRoomForSnapshot(30 * Mebi, makesRoom: true));
+    }
+
+    [Fact]
+    public void Snapshot_needs_free_inodes_for_itself_and_the_next_log()
+    {
+        DiskReserve reserve = Reserve(100 * Mebi);
+        _disk.Room = new DiskSpace(Gibi, Gibi, 4);
+        Assert.True(reserve.HasRoomForSnapshot(Mebi, makesRoom: true));
+        _disk.Room = new DiskSpace(Gibi, Gibi, 3);
+        Assert.False(reserve.HasRoomForSnapshot(Mebi, makesRoom: true));
+    }
+
+    [Theory]
+    [InlineData(110, 1, 6, false)]
+    [InlineData(110, 1, 7, true)]
+    [InlineData(110, 8, 7, false)]
+    [InlineData(99, 70, 25, false)]
+    [InlineData(99, 70, 26, true)]
+    public void Snapshot_is_worthwhile_only_if_it_frees_its_own_size_or_the_missing_space(long free, long length, long gain, bool isWorthIt)
+    {
+        DiskReserve reserve = Reserve(100 * Mebi);
+        _disk.Room = new DiskSpace(free * Mebi, Gibi);
+        reserve.Check();
+        Assert.Equal(isWorthIt, reserve.IsWorthSnapshot(length * Mebi, gain * Mebi));
+    }
+
+    [Fact]
+    public void Shortage_of_inodes_also_triggers_the_reserve()
+    {
+        DiskReserve reserve = Reserve(100 * Mebi);
+        foreach ((long files, bool isReached, bool sessions) in ((long, bool, bool)[])
+            [(16, false, true), (15, true, true), (4, true, true), (3, true, false), (19, true, true), (20, false, true)])
+        {
+            _disk.Room = new DiskSpace(Gibi, Gibi, files);
+            reserve.Check();
+            Assert.Equal((files, isReached, sessions), (files, reserve.IsReached, reserve.HasRoomForSessions));
+        }
+    }
+
+    [Fact]
+    public void A_reserve_of_zero_never_stops_writes()
+    {
+        DiskReserve reserve = Reserve(0);
+        _disk.Room = new DiskSpace(0, Gibi);
+        Assert.False(reserve.Check());
+        Assert.False(reserve.IsReached);
+    }
+
+    private DiskReserve Reserve(long? bytes) => new(_disk, new StorageOptions { DataDirectory = "/data" }, bytes);
+}

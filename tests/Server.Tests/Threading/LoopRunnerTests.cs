@@ -1,0 +1,149 @@
+using System.Threading.Channels;
+using Coordination.Server.Network;
+using Coordination.Server.Threading;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>Races in which a loop iteration or a timer could be lost between two threads.</summary>
+public sealed class LoopRunnerTests
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1000)]
+    public async Task Wake_during_the_end_of_an_iteration_runs_another_iteration(int spin)
+    {
+        LinuxOnly.Require();
+        MonotonicClock clock = new(TimeProvider.System);
+        TaskCompletionSource again = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        int turns = 0;
+        PollingThread runner = new(clock, TimeSpan.FromMicroseconds(spin));
+        runner.Start(Turn, () => { });
+        runner.Wake(brief: false);
+        await again.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
+        runner.Dispose();
+
+        bool Turn()
+        {
+            // The iteration releases the loop, and another thread posts an input before the runner sees the release.
+            if (++turns == 1)
+            {
+                Thread poster = new(() => runner.Wake(brief: false));
+                poster.Start();
+                poster.Join();
+            }
+            else
+            {
+                again.TrySetResult();
+            }
+
+            return false;
+        }
+    }
+
+    [Fact]
+    public async Task Thread_replaced_during_an_iteration_runs_no_further_iteration()
+    {
+        LinuxOnly.Require();
+        MonotonicClock clock = new(TimeProvider.System);
+        using ManualResetEventSlim goesOn = new();
+        Channel<Thread> turns = Channel.CreateUnbounded<Thread>();
+        PollingThread runner = new(clock);
+        int count = 0;
+        runner.Start(Turn, () => { });
+        runner.Wake(brief: false);
+        Thread first = await NextAsync();
+        runner.GoOnElsewhere();
+        Thread second = await NextAsync();
+        Assert.NotSame(first, second);
+
+        goesOn.Set();
+        Assert.True(first.Join(Hang.Limit));
+        runner.Wake(brief: false);
+        Assert.Same(second, await NextAsync());
+        runner.Dispose();
+
+        bool Turn()
+        {
+            turns.Writer.TryWrite(Thread.CurrentThread);
+            if (Interlocked.Increment(ref count) == 1)
+                goesOn.Wait(Hang.Limit);
+            return false;
+        }
+
+        Task<Thread> NextAsync() => turns.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
+    }
+
+    [Fact]
+    public async Task Exception_on_the_polling_thread_is_reported_and_the_thread_continues()
+    {
+        LinuxOnly.Require();
+        using PollingThread thread = new(new MonotonicClock(TimeProvider.System));
+        Channel<string> heard = Channel.CreateUnbounded<string>();
+        thread.Attach((_, _) => { }, failure => heard.Writer.TryWrite(failure.Message));
+        thread.Run(() => throw new IOException("command"));
+        thread.Run(() => thread.RunLater(0, () => throw new IOException("timer")));
+        thread.Start(() => false, () => { });
+        Assert.Equal("command", await NextAsync());
+        Assert.Equal("timer", await NextAsync());
+        thread.Run(() => heard.Writer.TryWrite("alive"));
+        Assert.Equal("alive", await NextAsync());
+
+        Task<string> NextAsync() => heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
+    }
+
+    [Fact]
+    public void Timer_that_fires_early_is_set_again()
+    {
+        EarlyTime time = new();
+        PostingThreadRunner runner = new(new MonotonicClock(time));
+        runner.Start(Turn, () => runner.Wake(brief: false));
+        runner.Wake(brief: false);
+        Assert.Equal(1, time.TimesSet);
+
+        time.Milliseconds = 996;
+        time.Ring();
+        Assert.Equal(2, time.TimesSet);
+        runner.Dispose();
+
+        bool Turn()
+        {
+            runner.WakeAt(1000);
+            return false;
+        }
+    }
+
+    /// <summary>A clock with one timer, which the test fires manually.</summary>
+    private sealed class EarlyTime : TimeProvider, ITimer
+    {
+        private Action? _ring;
+
+        public long Milliseconds { get; set; }
+
+        public int TimesSet { get; private set; }
+
+        public override long TimestampFrequency => 1000;
+
+        public override long GetTimestamp() => Milliseconds;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _ring = () => callback(state);
+            return this;
+        }
+
+        public void Ring() => _ring!();
+
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            TimesSet++;
+            return true;
+        }
+
+        public void Dispose()
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
