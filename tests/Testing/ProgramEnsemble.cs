@@ -60,6 +60,9 @@ public sealed record ProgramEnsembleOptions
     /// <summary>System properties (<c>-Dname=value</c>) for members of either kind.</summary>
     public IReadOnlyDictionary<string, string> SystemProperties { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Environment variables to set on top of the inherited ones.</summary>
+    public IReadOnlyDictionary<string, string?> Environment { get; init; } = new Dictionary<string, string?>();
+
     /// <summary>The address of a member.</summary>
     internal string HostOf(long id) =>
         Network?.AddressOf(id) ?? (ObserverMasters ? string.Create(CultureInfo.InvariantCulture, $"127.0.0.{id}") : "127.0.0.1");
@@ -71,13 +74,14 @@ public sealed record ProgramEnsembleOptions
 /// </summary>
 public sealed class ProgramEnsemble : IAsyncDisposable
 {
-    private readonly TempDirectory _home = new("ensemble-");
     private readonly List<ProgramMember> _members = [];
     private readonly Random _startOrder = new(ProofSeed.Value);
+    private readonly string _leaderMode;
 
     private ProgramEnsemble(ProgramEnsembleOptions options)
     {
         int size = options.Kinds.Count;
+        _leaderMode = size == 1 && !options.Configuration.ContainsKey("standaloneEnabled") ? "standalone" : "leader";
         int[] ports = LoopbackPort.Free((3 * size) + 1);
         if (options.ObserverMasters)
             options = options with { Configuration = new Dictionary<string, string>(options.Configuration) { ["observerMasterPort"] = $"{ports[^1]}" } };
@@ -90,7 +94,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
 
         Lines = lines;
         for (int i = 0; i < size; i++)
-            _members.Add(new ProgramMember(_home.Combine($"{i + 1}"), options, i + 1, ports[i], lines));
+            _members.Add(new ProgramMember(options.Kinds[i], options, i + 1, ports[i], lines));
     }
 
     /// <summary>All members, running or not.</summary>
@@ -155,9 +159,9 @@ public sealed class ProgramEnsemble : IAsyncDisposable
                 string?[] modes = await Task.WhenAll(running.Select(member => member.ModeAsync(cancellationToken)));
 
                 // A removed or deposed leader may briefly still report itself as the leader.
-                int index = Array.IndexOf(modes, "leader");
-                leader = index >= 0 && Array.LastIndexOf(modes, "leader") == index ? running[index] : null;
-                return leader is not null && Array.TrueForAll(modes, static mode => mode is "leader" or "follower" or "observer");
+                int index = Array.IndexOf(modes, _leaderMode);
+                leader = index >= 0 && Array.LastIndexOf(modes, _leaderMode) == index ? running[index] : null;
+                return leader is not null && Array.TrueForAll(modes, mode => mode == _leaderMode || mode is "follower" or "observer");
             },
             Hang.Limit,
             ToString,
@@ -169,11 +173,7 @@ public sealed class ProgramEnsemble : IAsyncDisposable
     public override string ToString() => string.Join('\n', _members);
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(_members.Select(static member => member.KillAsync()));
-        _home.Dispose();
-    }
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_members.Select(static member => member.DisposeAsync().AsTask()));
 }
 
 /// <summary>A server found one of its ports in use. The caller can retry with other ports.</summary>

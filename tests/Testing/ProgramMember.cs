@@ -4,32 +4,27 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>One server process of a <see cref="ProgramEnsemble"/>. It keeps its ports and its directory over restarts.</summary>
-public sealed class ProgramMember
+/// <summary>An ensemble member in its own process. It keeps its ports and its directory over restarts.</summary>
+public sealed class ProgramMember : IAsyncDisposable
 {
-    private const int AddressRefused = 5;
-
-    /// <summary>Without this jar, Apache's AdminServer does not start.</summary>
-    private const string ServletApi = "/usr/share/java/servlet-api.jar";
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
 
-    private readonly string _home;
+    private readonly TempDirectory _home = new("member-");
     private readonly ProgramEnsembleOptions _options;
     private readonly IReadOnlyList<string> _members;
     private readonly List<string> _earlier = [];
     private RunningProcess? _process;
     private TaskCompletionSource _goesOn = NewSignal();
 
-    internal ProgramMember(string home, ProgramEnsembleOptions options, long id, int clientPort, IReadOnlyList<string> members)
+    internal ProgramMember(MemberKind kind, ProgramEnsembleOptions options, long id, int clientPort, IReadOnlyList<string> members)
     {
-        _home = home;
         _options = options;
         _members = members;
         Id = id;
         ClientPort = clientPort;
-        Kind = options.Kinds[(int)id - 1];
+        Kind = kind;
         Directory.CreateDirectory(DataDirectory);
-        string myId = Path.Combine(options.Template is null ? DataDirectory : home, "myid");
+        string myId = Path.Combine(options.Template is null ? DataDirectory : _home.Path, "myid");
         File.WriteAllText(myId, string.Create(CultureInfo.InvariantCulture, $"{id}\n"));
         if (options.Template is not null)
             File.CreateSymbolicLink(Path.Combine(DataDirectory, "myid"), myId);
@@ -54,13 +49,13 @@ public sealed class ProgramMember
     public string ConnectionString => $"{Host}:{ClientPort}";
 
     /// <summary>The directory that contains <c>myid</c> and, under <c>version-2</c>, the snapshots and logs.</summary>
-    public string DataDirectory => Path.Combine(_home, "data");
+    public string DataDirectory => _home.Combine("data");
 
     /// <summary>Its <c>dataLogDir</c>, which is <see cref="DataDirectory"/> unless the options separate them.</summary>
-    public string LogDirectory => _options.SeparateLogDirectory ? Path.Combine(_home, "log") : DataDirectory;
+    public string LogDirectory => _options.SeparateLogDirectory ? _home.Combine("log") : DataDirectory;
 
     /// <summary>Its configuration file.</summary>
-    public string ConfigurationFile => Path.Combine(_home, "zoo.cfg");
+    public string ConfigurationFile => _home.Combine("zoo.cfg");
 
     /// <summary>Whether it was started and neither stopped nor killed since.</summary>
     public bool IsRunning => _process is not null;
@@ -75,6 +70,15 @@ public sealed class ProgramMember
     /// <exception cref="InvalidOperationException">The server does not run.</exception>
     public RunningProcess Process => _process ?? throw new InvalidOperationException($"Server {Id} does not run.");
 
+    /// <summary>Starts an Apache member of an ensemble whose <c>server.N=…</c> lines the test supplies.</summary>
+    public static ProgramMember StartApache(long id, int clientPort, IReadOnlyList<string> members, ProgramEnsembleOptions options)
+    {
+        Peers.Require(Peer.Apache);
+        ProgramMember member = new(MemberKind.Apache, options, id, clientPort, members);
+        member.Start();
+        return member;
+    }
+
     /// <summary>Starts the process. It does not wait until the member serves, because that requires a quorum.</summary>
     public void Start()
     {
@@ -83,8 +87,13 @@ public sealed class ProgramMember
         IsPaused = false;
 
         // The audit log writes a line for each change, which would push earlier messages out of the default buffer.
-        ProcessOptions process = new() { WorkingDirectory = _home, MaxOutput = 32 << 20 };
-        _process = Kind == MemberKind.Apache ? StartApache(process) : StartOwn(process);
+        ProcessOptions process = new() { WorkingDirectory = _home.Path, Environment = _options.Environment, MaxOutput = 32 << 20 };
+        string[] command =
+        [
+            .. _options.Network?.FrontOf(Id) ?? [],
+            .. ServerProgram.CommandFor(Kind, ConfigurationFile, _options.SystemProperties, standalone: false),
+        ];
+        _process = RunningProcess.Start(command[0], command[1..], process);
         _goesOn.TrySetResult();
     }
 
@@ -136,10 +145,8 @@ public sealed class ProgramMember
         if (Process.HasExited)
         {
             await Process.WaitForExitAsync(cancellationToken);
-            string message = $"It has ended with code {Process.ExitCode}. {this}";
-            throw Process.ExitCode == AddressRefused || message.Contains("BindException", StringComparison.Ordinal)
-                ? new PortTakenException(message)
-                : new InvalidOperationException(message);
+            string message = $"The server exited with code {Process.ExitCode}. {this}";
+            throw ServerProgram.FailedToBind(Process) ? new PortTakenException(message) : new InvalidOperationException(message);
         }
 
         try
@@ -190,6 +197,13 @@ public sealed class ProgramMember
         File.WriteAllLines(ConfigurationFile, [.. kept, .. lines.Select(static pair => $"{pair.Key}={pair.Value}"), .. _members]);
     }
 
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
+        _home.Dispose();
+    }
+
     // Apache's servers log to standard error.
     private static string Said(RunningProcess process) => $"{process.Output}\n{process.Error}".Trim();
 
@@ -214,58 +228,5 @@ public sealed class ProgramMember
         }
 
         return process;
-    }
-
-    private RunningProcess StartOwn(ProcessOptions process)
-    {
-        IReadOnlyList<string> command = Kind switch
-        {
-            MemberKind.Released => ServerProgram.ReleasedCommand(),
-            MemberKind.LatestRelease => ServerProgram.ReleasedCommand("0.1.1"),
-            _ => ServerProgram.Command,
-        };
-        return Start(command[0], [.. command.Skip(1), ConfigurationFile, .. Properties()], process);
-    }
-
-    private RunningProcess StartApache(ProcessOptions process)
-    {
-        Peers.Require(Peer.Apache);
-        return Start(
-            Peers.Java,
-            [
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Xverify:none",
-                "-XX:-UsePerfData",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
-                "-Dorg.slf4j.simpleLogger.showDateTime=true",
-                "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
-                "-Dzookeeper.admin.enableServer=false",
-                .. Properties(),
-                "-cp",
-                $"{Peers.ZooKeeperClassPath}:{Peers.NettyClassPath}:{ServletApi}",
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                ConfigurationFile,
-            ],
-            process);
-    }
-
-    private RunningProcess Start(string file, IEnumerable<string> arguments, ProcessOptions process)
-    {
-        string[] command = [.. _options.Network?.FrontOf(Id) ?? [], file, .. arguments];
-        return RunningProcess.Start(command[0], command[1..], process);
-    }
-
-    private IEnumerable<string> Properties()
-    {
-        Dictionary<string, string> properties = new(StringComparer.Ordinal)
-        {
-            ["zookeeper.extendedTypesEnabled"] = "true",
-            ["zookeeper.preAllocSize"] = "1024",
-        };
-        foreach ((string name, string value) in _options.SystemProperties)
-            properties[name] = value;
-        return properties.Select(static pair => $"-D{pair.Key}={pair.Value}");
     }
 }

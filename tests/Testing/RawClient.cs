@@ -79,6 +79,27 @@ public sealed class RawClient : IDisposable
         return client;
     }
 
+    /// <summary>Opens a session as soon as a server serves. <paramref name="describe"/> supplies the message for a timeout.</summary>
+    public static async Task<RawClient> ConnectWhenServingAsync(EndPoint server, int timeoutMilliseconds, Func<string> describe)
+    {
+        RawClient? client = null;
+        await Eventually.HoldsAsync(TryConnectAsync, Hang.Limit, describe, Xunit.TestContext.Current.CancellationToken);
+        return client!;
+
+        async Task<bool> TryConnectAsync()
+        {
+            try
+            {
+                client = await ConnectAsync(server, timeoutMilliseconds);
+                return true;
+            }
+            catch (Exception e) when (e is SocketException or IOException)
+            {
+                return false;
+            }
+        }
+    }
+
     /// <summary>Sends the handshake and waits for its answer.</summary>
     public async Task<ConnectResponse> HandshakeAsync(ConnectRequest request)
     {

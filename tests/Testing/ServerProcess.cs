@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Coordination.Testing;
 
 /// <summary>The options of a server process.</summary>
-public record ServerProcessOptions
+public sealed record ServerProcessOptions
 {
     /// <summary>Milliseconds per tick. Sessions last at least one tick, and Apache lets them expire on a grid of one tick.</summary>
     public int TickTime { get; init; } = 500;
@@ -28,12 +28,15 @@ public record ServerProcessOptions
 public abstract class ServerProcess : IAsyncDisposable
 {
     private readonly TempDirectory _home = new("server-");
+    private readonly MemberKind _kind;
+    private readonly ServerProcessOptions _options;
     private RunningProcess? _process;
 
-    private protected ServerProcess(ServerProcessOptions options)
+    private protected ServerProcess(MemberKind kind, ServerProcessOptions? options)
     {
-        Options = options;
-        DataDirectory = options.DataDirectory ?? _home.Combine("data");
+        _kind = kind;
+        _options = options ?? new();
+        DataDirectory = _options.DataDirectory ?? _home.Combine("data");
         Directory.CreateDirectory(DataDirectory);
     }
 
@@ -49,8 +52,6 @@ public abstract class ServerProcess : IAsyncDisposable
     /// <summary>The running process.</summary>
     /// <exception cref="InvalidOperationException">The server is stopped.</exception>
     public RunningProcess Process => _process ?? throw new InvalidOperationException("The server is stopped.");
-
-    private protected ServerProcessOptions Options { get; }
 
     /// <summary>Kills the process (SIGKILL) and waits until it exits.</summary>
     public async Task KillAsync()
@@ -74,7 +75,7 @@ public abstract class ServerProcess : IAsyncDisposable
     public async Task RestartAsync(CancellationToken cancellationToken = default)
     {
         await KillAsync();
-        _process = Launch(WriteConfiguration(), _home.Path);
+        _process = Launch();
         if (!await ServesAsync(_process, cancellationToken))
             throw new InvalidOperationException($"The server did not start again:\n{_process.Output}\n{_process.Error}");
     }
@@ -106,53 +107,42 @@ public abstract class ServerProcess : IAsyncDisposable
         }
     }
 
-    private protected abstract RunningProcess Launch(string configurationFile, string workingDirectory);
-
-    private protected abstract bool FoundItsPortTaken(RunningProcess process);
-
     private async Task StartOnFreePortAsync(CancellationToken cancellationToken)
     {
         for (int attempt = 1; ; attempt++)
         {
             Port = LoopbackPort.Free();
-            _process = Launch(WriteConfiguration(), _home.Path);
+            _process = Launch();
             if (await ServesAsync(_process, cancellationToken))
                 return;
 
             string output = $"exit code {_process.ExitCode}\n{_process.Output}\n{_process.Error}";
-            bool again = FoundItsPortTaken(_process) && attempt < LoopbackPort.Attempts;
+            bool again = ServerProgram.FailedToBind(_process) && attempt < LoopbackPort.Attempts;
             await KillAsync();
             if (!again)
                 throw new InvalidOperationException($"The server did not start: {output}");
         }
     }
 
-    private string WriteConfiguration()
+    private RunningProcess Launch()
     {
         var lines = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["dataDir"] = DataDirectory,
             ["clientPort"] = $"{Port}",
             ["clientPortAddress"] = "127.0.0.1",
-            ["tickTime"] = $"{Options.TickTime}",
-            ["minSessionTimeout"] = $"{Options.TickTime}",
+            ["tickTime"] = $"{_options.TickTime}",
+            ["minSessionTimeout"] = $"{_options.TickTime}",
             ["maxSessionTimeout"] = "60000",
             ["maxClientCnxns"] = "0",
         };
-        foreach ((string key, string value) in Options.Configuration)
+        foreach ((string key, string value) in _options.Configuration)
             lines[key] = value;
 
         string file = _home.Combine("zoo.cfg");
         File.WriteAllText(file, string.Concat(lines.Select(pair => $"{pair.Key}={pair.Value}\n")));
-        return file;
-    }
-
-    private protected IEnumerable<string> PropertyArguments(params (string Name, string Value)[] usual)
-    {
-        Dictionary<string, string> properties = usual.ToDictionary(pair => pair.Name, pair => pair.Value, StringComparer.Ordinal);
-        foreach ((string name, string value) in Options.SystemProperties)
-            properties[name] = value;
-        return properties.Select(pair => $"-D{pair.Key}={pair.Value}");
+        string[] command = ServerProgram.CommandFor(_kind, file, _options.SystemProperties, standalone: true);
+        return RunningProcess.Start(command[0], command[1..], new() { WorkingDirectory = _home.Path, Environment = _options.Environment });
     }
 
     private async Task<bool> ServesAsync(RunningProcess process, CancellationToken cancellationToken)

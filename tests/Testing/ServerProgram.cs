@@ -1,8 +1,13 @@
 namespace Coordination.Testing;
 
-/// <summary>The command that starts the Coordination server in its own process.</summary>
+/// <summary>Starts Coordination and Apache servers in their own processes.</summary>
 public static class ServerProgram
 {
+    private const int AddressInUse = 5;
+
+    /// <summary>Without this jar, Apache's AdminServer does not start.</summary>
+    private const string ServletApi = "/usr/share/java/servlet-api.jar";
+
     /// <summary>
     /// The program and its first arguments. By default it is the server built with the tests. <c>COORDINATION_SERVER_PROGRAM</c> names a
     /// published program instead, so that the same tests can check the Native AOT build.
@@ -12,9 +17,7 @@ public static class ServerProgram
             ? [published]
             : [Host(), Path.Combine(AppContext.BaseDirectory, "Coordination.Server.dll")];
 
-    /// <summary>The server of a release, which <c>eng/build-release.sh</c> builds. Without it, the running test is skipped.</summary>
-    /// <param name="version">The release.</param>
-    /// <returns>The program and its first arguments.</returns>
+    /// <summary>Returns the command of a released server. Skips the test unless <c>eng/build-release.sh</c> has built it.</summary>
     public static IReadOnlyList<string> ReleasedCommand(string version = "0.1.0")
     {
         string missing = $"The released server is not built. Run eng/build-release.sh {version}.";
@@ -25,6 +28,40 @@ public static class ServerProgram
         bool isRequired = Environment.GetEnvironmentVariable(Peers.RequiredVariable) == "1";
         throw new FileNotFoundException(isRequired ? missing : Peers.SkipToken + missing, server);
     }
+
+    /// <summary>Returns the command that runs a <c>zoo.cfg</c>. Skips the test if the server is not installed.</summary>
+    internal static string[] CommandFor(MemberKind kind, string file, IReadOnlyDictionary<string, string> properties, bool standalone)
+    {
+        Dictionary<string, string> all = new(StringComparer.Ordinal)
+        {
+            ["zookeeper.extendedTypesEnabled"] = "true",
+            ["zookeeper.preAllocSize"] = "1024",
+        };
+        if (standalone)
+            all["zookeeper.4lw.commands.whitelist"] = "*";
+        if (kind == MemberKind.Apache)
+            all["zookeeper.admin.enableServer"] = "false";
+        foreach ((string name, string value) in properties)
+            all[name] = value;
+        IEnumerable<string> defines = all.Select(static pair => $"-D{pair.Key}={pair.Value}");
+
+        if (kind != MemberKind.Apache)
+            return [.. kind == MemberKind.Own ? Command : ReleasedCommand(kind == MemberKind.Released ? "0.1.0" : "0.1.1"), file, .. defines];
+
+        Peers.Require(Peer.Apache);
+        return
+        [
+            Peers.Java, "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xverify:none", "-XX:-UsePerfData",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=info", "-Dorg.slf4j.simpleLogger.showDateTime=true",
+            "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS", .. defines,
+            "-cp", $"{Peers.ZooKeeperClassPath}:{Peers.NettyClassPath}:{ServletApi}",
+            standalone ? "org.apache.zookeeper.server.ZooKeeperServerMain" : "org.apache.zookeeper.server.quorum.QuorumPeerMain", file,
+        ];
+    }
+
+    /// <summary>Whether a server that has exited failed because one of its ports was in use.</summary>
+    internal static bool FailedToBind(RunningProcess process) =>
+        process.ExitCode == AddressInUse || $"{process.Output}{process.Error}".Contains("BindException", StringComparison.Ordinal);
 
     private static string Host() =>
         Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";

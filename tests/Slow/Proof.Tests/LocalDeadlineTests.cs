@@ -36,7 +36,7 @@ public sealed class LocalDeadlineTests
     [Fact]
     public async Task The_lost_token_fires_before_another_client_acquires_on_Apaches_server()
     {
-        await using ApacheServer server = await ApacheServer.StartAsync(new ApacheServerOptions { TickTime = TickTime }, Cancellation);
+        await using ApacheServer server = await ApacheServer.StartAsync(new ServerProcessOptions { TickTime = TickTime }, Cancellation);
         await ProveAsync("Apache 3.8.0", server.ConnectionString);
     }
 

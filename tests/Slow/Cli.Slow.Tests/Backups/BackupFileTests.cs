@@ -81,7 +81,7 @@ public sealed class BackupFileTests
         await using TestTool tool = new();
         string old = Directory.CreateDirectory(tool.Directory.Combine("old")).FullName;
         long point;
-        await using (ApacheServer apache = await ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = old }, Stop))
+        await using (ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Stop))
         {
             await using CoordinationClient client = Connect(apache);
             await client.BeginTransaction().Create("/a", new byte[] { 1 }).Create("/a/b", new byte[] { 2 }).CommitAsync(Stop);
@@ -99,7 +99,7 @@ public sealed class BackupFileTests
             "restore", Path.Combine(old, $"before-restore-{second}"), "--data-dir", "two", "--above-token", $"{token}", "--json");
         Assert.Equal(second + 100_001, Epoch(above.Expect(ExitCodes.Success, "pass --above-token to the next restore")));
 
-        await using ApacheServer restored = await ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = old }, Stop);
+        await using ApacheServer restored = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Stop);
         await using CoordinationClient reader = Connect(restored);
         Assert.Equal([2], (await reader.TryGetAsync("/a/b", Stop))!.Data.ToArray());
         Assert.Null(await reader.ExistsAsync("/lock", Stop));

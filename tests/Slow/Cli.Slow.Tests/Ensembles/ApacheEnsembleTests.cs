@@ -15,26 +15,24 @@ public sealed class ApacheEnsembleTests
         int[] ports = LoopbackPort.Free(8);
         string[] lines =
             [.. Enumerable.Range(0, 2).Select(i => $"server.{i + 1}=127.0.0.1:{ports[i + 2]}:{ports[i + 4]};127.0.0.1:{ports[i]}")];
-        ApachePeer Start(int id) => ApachePeer.Start(new()
+        ProgramMember Start(int id) => ProgramMember.StartApache(id, ports[id - 1], lines, new()
         {
-            Id = id,
-            ClientPort = ports[id - 1],
-            Members = lines,
+            Steady = false,
             Configuration = new Dictionary<string, string>
             {
                 ["reconfigEnabled"] = "true",
                 ["initLimit"] = "120",
                 ["syncLimit"] = "120",
                 ["maxSessionTimeout"] = "60000",
+                ["4lw.commands.whitelist"] = "srvr",
             },
             SystemProperties = new Dictionary<string, string>
             {
                 ["zookeeper.DigestAuthenticationProvider.superDigest"] = DigestIdentity.Create("super", "secret"),
-                ["zookeeper.4lw.commands.whitelist"] = "srvr",
             },
         });
-        await using ApachePeer first = Start(1);
-        await using ApachePeer second = Start(2);
+        await using ProgramMember first = Start(1);
+        await using ProgramMember second = Start(2);
         await using var tool = new TestTool();
         tool.Variables["COORDINATION_SERVER"] = $"localhost:{ports[0]}";
 

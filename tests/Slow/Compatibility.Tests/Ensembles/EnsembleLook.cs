@@ -12,27 +12,8 @@ internal static class EnsembleLook
     private const int Window = 100;
 
     /// <summary>Connects to a member as soon as it serves.</summary>
-    public static async Task<RawClient> ConnectAsync(ProgramMember member, int timeout = 40_000)
-    {
-        RawClient? client = null;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                try
-                {
-                    client = await RawClient.ConnectAsync(member.Endpoint, timeout);
-                    return true;
-                }
-                catch (Exception e) when (e is SocketException or IOException)
-                {
-                    return false;
-                }
-            },
-            Hang.Limit,
-            member.ToString,
-            TestContext.Current.CancellationToken);
-        return client!;
-    }
+    public static Task<RawClient> ConnectAsync(ProgramMember member, int timeout = 40_000) =>
+        RawClient.ConnectWhenServingAsync(member.Endpoint, timeout, member.ToString);
 
     /// <summary>Returns 100 bytes that are unique to a path, so that data mixed up between servers is detected.</summary>
     public static byte[] DataOf(string path) => Encoding.UTF8.GetBytes(path.PadLeft(100, '.'));

@@ -113,7 +113,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
         }
 
         await using ApacheServer server = await ApacheServer.StartAsync(
-            new ApacheServerOptions { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken);
+            new ServerProcessOptions { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken);
         string answer = await server.AskAsync("srvr", TestContext.Current.CancellationToken);
         Assert.True(answer.Contains($"Zxid: {zxid}\n", StringComparison.Ordinal), $"{zxid} is expected: {answer}");
     }

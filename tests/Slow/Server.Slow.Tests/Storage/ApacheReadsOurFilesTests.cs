@@ -97,7 +97,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
     private StorageOptions Options => new() { DataDirectory = _directory.Path, PreAllocSizeKiB = 64 };
 
     private Task<ApacheServer> StartAsync() =>
-        ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken);
+        ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken);
 
     private void Write(IDisk disk, bool close)
     {

@@ -43,7 +43,7 @@ public sealed class BackupExchangeTests
         await using (TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path)))
             restored = await server.Host.RestoreAsync(file);
 
-        await using ApacheServer apache = await ApacheServer.StartAsync(new ApacheServerOptions { DataDirectory = directory.Path }, cancellation);
+        await using ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = directory.Path }, cancellation);
         using RawClient reader = await RawClient.ConnectAsync(IPEndPoint.Parse(apache.ConnectionString), 60_000);
         Assert.Equal([1], await reader.ReadAsync("/kept"));
         Assert.Null(await reader.ReadAsync("/lock"));

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Testing;
 
@@ -19,11 +18,11 @@ public sealed class ApacheEnsembleTests
         await using TestEnsemble ensemble = new(configuration, ours) { Tick = 500 };
         TestMember member = ensemble.Members[0];
         await ensemble.StartAsync();
-        await using ApachePeer first = Start(second, clientPorts[second], configuration);
+        await using ProgramMember first = Start(second, clientPorts[second], configuration);
 
         // Two Apache servers are a quorum and might not wait for Coordination's vote, so start only one at first.
         await ServesAsync(member, first);
-        await using ApachePeer other = Start(third, clientPorts[third], configuration);
+        await using ProgramMember other = Start(third, clientPorts[third], configuration);
         await ServesAsync(member, first, other);
         Assert.Equal(role, await member.LookAsync(static replica => replica.Status.State));
 
@@ -48,7 +47,7 @@ public sealed class ApacheEnsembleTests
         Assert.Equal(0, await member.LookAsync(static replica => replica.Statistics.DigestMismatches));
     }
 
-    private static async Task ServesAsync(TestMember member, params ApachePeer[] others) => await Eventually.HoldsAsync(
+    private static async Task ServesAsync(TestMember member, params ProgramMember[] others) => await Eventually.HoldsAsync(
         () => member.LookAsync(static replica => replica.IsServing),
         Hang.Limit,
         () => $"{string.Join('\n', member.Log.TakeLast(60))}\n{string.Join('\n', (object[])others)}",
@@ -81,33 +80,12 @@ public sealed class ApacheEnsembleTests
         Assert.Equal([1], await client.ReadAsync(path));
     }
 
-    private static async Task<RawClient> ConnectAsync(int port)
-    {
-        RawClient? client = null;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                try
-                {
-                    client = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port), TestMember.SessionTimeout);
-                    return true;
-                }
-                catch (Exception e) when (e is SocketException or IOException)
-                {
-                    return false;
-                }
-            },
-            Hang.Limit,
-            () => "nobody serves there",
-            TestContext.Current.CancellationToken);
-        return client!;
-    }
+    private static Task<RawClient> ConnectAsync(int port) => RawClient.ConnectWhenServingAsync(
+        new IPEndPoint(IPAddress.Loopback, port), TestMember.SessionTimeout, () => $"no server serves port {port}");
 
-    private static ApachePeer Start(long id, int clientPort, QuorumConfiguration configuration) => ApachePeer.Start(new ApachePeerOptions
-    {
-        Id = id,
-        ClientPort = clientPort,
-        Members = [.. configuration.Members.Select(static member => $"server.{member.Id}={member}")],
-        Configuration = new Dictionary<string, string> { ["maxSessionTimeout"] = $"{TestMember.SessionTimeout}" },
-    });
+    private static ProgramMember Start(long id, int clientPort, QuorumConfiguration configuration) => ProgramMember.StartApache(
+        id,
+        clientPort,
+        [.. configuration.Members.Select(static member => $"server.{member.Id}={member}")],
+        new() { Steady = false, Configuration = new Dictionary<string, string> { ["maxSessionTimeout"] = $"{TestMember.SessionTimeout}" } });
 }

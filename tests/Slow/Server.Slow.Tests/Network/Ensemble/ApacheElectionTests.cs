@@ -13,15 +13,15 @@ public sealed class ApacheElectionTests
         await using var ours = new ElectingServer(1);
         await ours.ListenAsync();
         QuorumConfiguration configuration = ConfigurationOf(ours.Port);
-        await using ApachePeer second = Start(2, configuration);
-        await using ApachePeer third = Start(3, configuration);
+        await using ProgramMember second = Start(2, configuration);
+        await using ProgramMember third = Start(3, configuration);
         // The servers start at different times, so an early election may choose a server that never leads. Repeat until the winner leads.
         ElectionOutcome outcome;
         do
             outcome = await ElectAsync(ours, configuration);
-        while (!await (outcome.Vote.Leader == 3 ? third : second).IsInModeAsync("leader", TimeSpan.FromSeconds(5)));
+        while (!await ReachesModeAsync(outcome.Vote.Leader == 3 ? third : second, "leader", TimeSpan.FromSeconds(5)));
         Assert.Equal(PeerState.Following, outcome.State);
-        Assert.True(await (outcome.Vote.Leader == 3 ? second : third).IsInModeAsync("follower", Hang.Limit), $"{second}\n{third}");
+        Assert.True(await ReachesModeAsync(outcome.Vote.Leader == 3 ? second : third, "follower", Hang.Limit), $"{second}\n{third}");
 
         // The remaining Apache server and this one are a majority. Apache wins, because this server's history is empty.
         await third.KillAsync();
@@ -37,10 +37,10 @@ public sealed class ApacheElectionTests
     public async Task A_non_member_finds_the_Apache_leader_whichever_side_opens_the_connection(long id)
     {
         QuorumConfiguration configuration = ConfigurationOf(null);
-        await using ApachePeer second = Start(2, configuration);
-        await using ApachePeer third = Start(3, configuration);
-        Assert.True(await third.IsInModeAsync("leader", Hang.Limit), $"{third}");
-        Assert.True(await second.IsInModeAsync("follower", Hang.Limit), $"{second}");
+        await using ProgramMember second = Start(2, configuration);
+        await using ProgramMember third = Start(3, configuration);
+        Assert.True(await ReachesModeAsync(third, "leader", Hang.Limit), $"{third}");
+        Assert.True(await ReachesModeAsync(second, "follower", Hang.Limit), $"{second}");
 
         await using var ours = new ElectingServer(id);
         await ours.ListenAsync();
@@ -62,10 +62,19 @@ public sealed class ApacheElectionTests
         return QuorumConfiguration.Parse($"{ours}{theirs}version=0");
     }
 
-    private static ApachePeer Start(long id, QuorumConfiguration configuration) => ApachePeer.Start(new ApachePeerOptions
+    private static ProgramMember Start(long id, QuorumConfiguration configuration) => ProgramMember.StartApache(
+        id, LoopbackPort.Free(), [.. configuration.Members.Select(static member => $"server.{member.Id}={member}")], new() { Steady = false });
+
+    private static async Task<bool> ReachesModeAsync(ProgramMember member, string mode, TimeSpan timeout)
     {
-        Id = id,
-        ClientPort = LoopbackPort.Free(),
-        Members = [.. configuration.Members.Select(static member => $"server.{member.Id}={member}")],
-    });
+        try
+        {
+            await Eventually.HoldsAsync(async () => await member.ModeAsync() == mode, timeout, member.ToString);
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
 }
