@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net;
 using System.Net.Sockets;
 
 namespace Coordination.Testing;
@@ -29,36 +28,52 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         socket.Dispose();
     }
 
-    public void Start(IPEndPoint target, Action onEnd)
+    public void Start(Action onEnd)
     {
         client.NoDelay = true;
         Completion = Task.Run(async () =>
         {
-            await RunAsync(target);
+            await RunAsync();
             onEnd();
         });
     }
 
     public void Cut() => _cut.Cancel();
 
-    private async Task RunAsync(IPEndPoint target)
+    private async Task RunAsync()
     {
-        using var server = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? server = null;
         try
         {
             await proxy.ToServerGate.PassAsync(_cut.Token);
-            await server.ConnectAsync(target, _cut.Token);
-            Task up = PumpAsync(client, server, FrameDirection.ToServer);
-            Task down = PumpAsync(server, client, FrameDirection.ToClient);
-            await Task.WhenAll(up, down);
+            server = await proxy.Connect(_cut.Token);
+            if (proxy.CreateRelay is { } createRelay)
+                await RelayAsync(server, createRelay());
+            else
+                await Task.WhenAll(PumpAsync(client, server, FrameDirection.ToServer), PumpAsync(server, client, FrameDirection.ToClient));
         }
         catch (Exception exception) when (IsEnd(exception))
         {
-            // The server is unreachable or the link was cut. The client sees a reset.
+            // The server is unreachable or the link was cut.
         }
 
         Reset(client);
-        Reset(server);
+        if (server is not null)
+            Reset(server);
+    }
+
+    /// <summary>Closes both sockets gracefully at the end, unless the relay has set their linger time to zero.</summary>
+    private async Task RelayAsync(Socket server, ByteRelay relay)
+    {
+        using (client)
+        using (server)
+        {
+            Task[] directions =
+                [relay(client, server, FrameDirection.ToServer, _cut.Token), relay(server, client, FrameDirection.ToClient, _cut.Token)];
+            await Task.WhenAny(directions);
+            await _cut.CancelAsync();
+            await Task.WhenAll(directions);
+        }
     }
 
     private async Task PumpAsync(Socket from, Socket to, FrameDirection direction)

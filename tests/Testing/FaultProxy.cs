@@ -37,6 +37,9 @@ public enum FrameVerdict
 /// <param name="Body">The frame without its length prefix. Valid only during the call.</param>
 public readonly record struct ProxiedFrame(int Connection, FrameDirection Direction, int Number, ReadOnlyMemory<byte> Body);
 
+/// <summary>Forwards the bytes of one direction. The proxy closes the connection when either direction returns.</summary>
+public delegate Task ByteRelay(Socket from, Socket to, FrameDirection direction, CancellationToken cancellationToken);
+
 /// <summary>
 /// A TCP proxy on a loopback port that injects network faults. A black hole withholds data and the end of the stream until it is healed,
 /// which looks like packet loss followed by retransmission.
@@ -46,13 +49,13 @@ public sealed class FaultProxy : IAsyncDisposable
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<int, FaultLink> _links = new();
-    private readonly IPEndPoint _target;
     private readonly Task _accepting;
     private int _accepted;
 
-    private FaultProxy(IPEndPoint target)
+    private FaultProxy(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay>? createRelay)
     {
-        _target = target;
+        Connect = connect;
+        CreateRelay = createRelay;
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen(512);
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
@@ -83,6 +86,10 @@ public sealed class FaultProxy : IAsyncDisposable
     /// <summary>Whether new connections are reset at once.</summary>
     public bool RefusesConnections { get; set; }
 
+    internal Func<CancellationToken, Task<Socket>> Connect { get; }
+
+    internal Func<ByteRelay>? CreateRelay { get; }
+
     internal Gate ToServerGate { get; } = new();
 
     internal Gate ToClientGate { get; } = new();
@@ -90,7 +97,35 @@ public sealed class FaultProxy : IAsyncDisposable
     internal CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Starts a proxy for the server at the given host and port.</summary>
-    public static FaultProxy Start(string connectionString) => new(IPEndPoint.Parse(connectionString));
+    public static FaultProxy Start(string connectionString)
+    {
+        var target = IPEndPoint.Parse(connectionString);
+        return new(token => ConnectAsync(target, token), createRelay: null);
+    }
+
+    /// <summary>
+    /// Starts a proxy that forwards bytes instead of frames, with one relay for each connection. Filters, delays and black holes do not
+    /// apply to those bytes.
+    /// </summary>
+    public static FaultProxy Start(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay> createRelay) => new(connect, createRelay);
+
+    /// <summary>Opens a connection to the server behind a proxy.</summary>
+    public static async Task<Socket> ConnectAsync(IPEndPoint target, CancellationToken cancellationToken, int? receiveBuffer = null)
+    {
+        Socket server = new(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            if (receiveBuffer is { } size)
+                server.ReceiveBufferSize = size;
+            await server.ConnectAsync(target, cancellationToken);
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Resets all open connections.</summary>
     public void CutAll()
@@ -170,7 +205,7 @@ public sealed class FaultProxy : IAsyncDisposable
 
             var link = new FaultLink(this, number, client);
             _links[number] = link;
-            link.Start(_target, () => _links.TryRemove(number, out _));
+            link.Start(() => _links.TryRemove(number, out _));
         }
     }
 

@@ -99,10 +99,12 @@ public sealed class EnsembleTests
         Random chance = new(7);
         bool isHealed = false;
         await using TestEnsemble ensemble = new(3);
-        List<CuttingProxy> proxies = [];
+        List<FaultProxy> proxies = [];
+        int resets = 0;
         foreach ((long viewer, long sid) in new[] { (1L, 3L), (2L, 3L), (1L, 2L), (2L, 1L), (3L, 1L), (3L, 2L) })
         {
-            CuttingProxy proxy = new(ensemble.QuorumPortOf(sid), () => Volatile.Read(ref isHealed) ? long.MaxValue : NextLimit());
+            FaultProxy proxy = LinkProxy.Cut(
+                ensemble.QuorumPortOf(sid), () => Volatile.Read(ref isHealed) ? long.MaxValue : NextLimit(), () => Interlocked.Increment(ref resets));
             proxies.Add(proxy);
             ensemble.Detour(viewer, sid, proxy.Port);
         }
@@ -111,7 +113,7 @@ public sealed class EnsembleTests
         List<string> acknowledged = [];
         int writes = ProofScale.Of(150, 1_000, 1_000);
         int cuts = ProofScale.Of(8, 20, 20);
-        for (int i = 0; i < writes || proxies.Sum(static proxy => proxy.Cuts) < cuts; i++)
+        for (int i = 0; i < writes || Volatile.Read(ref resets) < cuts; i++)
             await TryCreateAsync(ensemble.Members[i % 3], $"/cut{i}", acknowledged);
         Volatile.Write(ref isHealed, true);
         await ensemble.ServesAsync();
@@ -124,7 +126,7 @@ public sealed class EnsembleTests
         }
 
         Assert.NotEmpty(acknowledged);
-        foreach (CuttingProxy proxy in proxies)
+        foreach (FaultProxy proxy in proxies)
             await proxy.DisposeAsync();
 
         long NextLimit()

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Coordination.Testing;
 
@@ -9,13 +11,14 @@ internal sealed class Installation : IAsyncDisposable
     public const string Name = "zk-coordination";
 
     private readonly ControlPlane _plane;
-    private readonly ServiceProxy _service;
+    private readonly FaultProxy _service;
+    private int _connections;
 
     private Installation(ControlPlane plane, string space)
     {
         (_plane, Namespace, Kubelet) = (plane, space, new(plane, space));
-        _service = new(Kubelet);
-        Workload = new(_service.Address);
+        _service = FaultProxy.Start(ConnectToReadyPodAsync, static () => LinkProxy.Forward());
+        Workload = new(_service.ConnectionString);
     }
 
     public static string Chart { get; } = Path.Combine(ControlPlane.Repository, "deploy/helm/coordination");
@@ -154,6 +157,17 @@ internal sealed class Installation : IAsyncDisposable
     {
         Assert.True(result.ExitCode == 0, result.Everything);
         return result.Output;
+    }
+
+    /// <summary>Imitates the client Service, which forwards each new connection to the next ready pod.</summary>
+    private Task<Socket> ConnectToReadyPodAsync(CancellationToken token)
+    {
+        Pod[] ready = Kubelet.Ready;
+        if (ready.Length == 0)
+            throw new SocketException((int)SocketError.ConnectionRefused);
+
+        Pod pod = ready[Interlocked.Increment(ref _connections) % ready.Length];
+        return FaultProxy.ConnectAsync(new IPEndPoint(IPAddress.Parse(pod.Address), pod.Port("client")), token);
     }
 
     private Task UntilAsync(Func<Task<bool>> condition, string goal) => Eventually.HoldsAsync(

@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Coordination.Protocol;
 using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
@@ -30,7 +33,7 @@ public sealed class HalfwayFollowerTests
         await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Apache, leading);
         (ProgramMember behind, ProgramMember other, ProgramMember leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
         await other.KillAsync();
-        await using WithholdingProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
+        await using FaultProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
 
         other.Start();
         Assert.Equal(behind, await ensemble.ServesAsync(Cancellation));
@@ -46,7 +49,7 @@ public sealed class HalfwayFollowerTests
         await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Own, MemberKind.Apache);
         (ProgramMember behind, ProgramMember other, ProgramMember leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
         other.Pause();
-        await using WithholdingProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
+        await using FaultProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
 
         other.Resume();
         await Eventually.HoldsAsync(
@@ -80,20 +83,68 @@ public sealed class HalfwayFollowerTests
 
     /// <summary>Restarts the leader with the lagging follower, and kills it when that follower has acknowledged the history.</summary>
     /// <returns>The proxy through which the follower reaches that server from now on.</returns>
-    private static async Task<WithholdingProxy> LeadHalfwayAsync(ProgramEnsemble ensemble, ProgramMember behind, ProgramMember leader)
+    private static async Task<FaultProxy> LeadHalfwayAsync(ProgramEnsemble ensemble, ProgramMember behind, ProgramMember leader)
     {
         await leader.KillAsync();
         string line = ensemble.Lines[(int)leader.Id - 1];
         string[] parts = line.Split(':');
-        WithholdingProxy proxy = new(int.Parse(parts[1], CultureInfo.InvariantCulture));
+        TaskCompletionSource withheld = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        FaultProxy proxy = FaultProxy.Start(
+            token => ConnectToLeaderAsync(int.Parse(parts[1], CultureInfo.InvariantCulture), token),
+            () => LinkProxy.Forward(withheld.Task.IsCompleted ? null : (direction, bytes) => WithholdAck(direction, bytes, withheld)));
         string original = await File.ReadAllTextAsync(behind.ConfigurationFile, Cancellation);
         string detour = original.Replace(line, $"{parts[0]}:{proxy.Port}:{parts[2]}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(behind.ConfigurationFile, detour, Cancellation);
         leader.Start();
         behind.Start();
-        await Eventually.HoldsAsync(() => proxy.Withheld.IsCompleted, Hang.Limit, ensemble.ToString, Cancellation);
+        await Eventually.HoldsAsync(() => withheld.Task.IsCompleted, Hang.Limit, ensemble.ToString, Cancellation);
         await leader.KillAsync();
         return proxy;
+    }
+
+    /// <summary>
+    /// Retries, because the leader may not be listening yet. The proxy has already accepted the follower. If disconnected, the follower
+    /// would start another election, which the leader ignores until initLimit.
+    /// </summary>
+    private static async Task<Socket> ConnectToLeaderAsync(int port, CancellationToken token)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await FaultProxy.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port), token);
+            }
+            catch (SocketException) when (attempt < 50)
+            {
+                await Task.Delay(100, token);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Drops the follower's acknowledgement of the history and all that it sends later, so the leader never serves. The packets are never
+    /// split, because a follower writes each early packet in one call.
+    /// </summary>
+    private static Memory<byte> WithholdAck(FrameDirection direction, Memory<byte> bytes, TaskCompletionSource withheld)
+    {
+        if (direction == FrameDirection.ToClient)
+            return bytes;
+        if (withheld.Task.IsCompleted)
+            return default;
+
+        int passed = 0;
+        while (passed < bytes.Length && QuorumPacketReader.TryRead(bytes.Span[passed..], bytes.Length, out QuorumPacketView packet))
+        {
+            if (packet.Type == QuorumPacketType.Ack && packet.Zxid.Counter == 0)
+            {
+                withheld.TrySetResult();
+                return bytes[..passed];
+            }
+
+            passed += packet.Length;
+        }
+
+        return bytes;
     }
 
     private static async Task<int> CountAsync(ProgramMember member)

@@ -61,7 +61,8 @@ public sealed class CatchUpUnderLoadTests
         await follower.StopAsync();
         using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
         await FillAsync(client, znodes: 2000);
-        await using ThrottlingProxy proxy = new(ensemble.QuorumPortOf(leader), bytesPerSecond: 150_000);
+        int bytesPerSecond = 150_000;
+        await using FaultProxy proxy = LinkProxy.Throttle(ensemble.QuorumPortOf(leader), () => Volatile.Read(ref bytesPerSecond));
         string settings = await File.ReadAllTextAsync(follower.ConfigurationFile, Cancellation);
         settings = settings.Replace($":{ensemble.QuorumPortOf(leader)}:", $":{proxy.Port}:", StringComparison.Ordinal);
         await File.WriteAllTextAsync(follower.ConfigurationFile, settings, Cancellation);
@@ -70,7 +71,7 @@ public sealed class CatchUpUnderLoadTests
         await WriteUntilAsync(ensemble, client, () => Task.FromResult(leader.HasLogged($"Server {follower.Id} is not catching up")));
         Assert.False(await FollowsAsync(follower));
 
-        proxy.RemoveLimit();
+        Volatile.Write(ref bytesPerSecond, int.MaxValue);
         await WriteUntilAsync(ensemble, client, () => FollowsAsync(follower));
         await AssertCaughtUpAsync(client, follower, epoch);
     }

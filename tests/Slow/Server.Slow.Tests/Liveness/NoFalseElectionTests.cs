@@ -45,9 +45,9 @@ public sealed class NoFalseElectionTests
     {
         await using ProgramEnsemble ensemble = await StartAsync();
         TimeSpan delay = TimeSpan.FromMilliseconds(100);
-        await using DelayingProxy first = new(ensemble.QuorumPortOf(ensemble.Members[0]), delay);
-        await using DelayingProxy second = new(ensemble.QuorumPortOf(ensemble.Members[1]), delay);
-        await using DelayingProxy third = new(ensemble.QuorumPortOf(ensemble.Members[2]), delay);
+        await using FaultProxy first = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[0]), delay);
+        await using FaultProxy second = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[1]), delay);
+        await using FaultProxy third = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[2]), delay);
         ProgramMember leader = await ensemble.RedirectAsync(
             new() { [ensemble.Members[0]] = first.Port, [ensemble.Members[1]] = second.Port, [ensemble.Members[2]] = third.Port });
         int epoch = await ensemble.WriteAsync(leader);

@@ -23,9 +23,9 @@ public sealed class SlowLinkTests
             new ProgramEnsembleOptions { Steady = false, TickTime = 2000, Configuration = usesTls ? CreateTlsSettings(keys) : [] },
             Cancellation);
         IReadOnlyList<ProgramMember> members = ensemble.Members;
-        await using ThrottlingProxy first = new(ensemble.QuorumPortOf(members[0]), bitsPerSecond / 8);
-        await using ThrottlingProxy second = new(ensemble.QuorumPortOf(members[1]), bitsPerSecond / 8);
-        await using ThrottlingProxy third = new(ensemble.QuorumPortOf(members[2]), bitsPerSecond / 8);
+        await using FaultProxy first = LinkProxy.Throttle(ensemble.QuorumPortOf(members[0]), () => bitsPerSecond / 8);
+        await using FaultProxy second = LinkProxy.Throttle(ensemble.QuorumPortOf(members[1]), () => bitsPerSecond / 8);
+        await using FaultProxy third = LinkProxy.Throttle(ensemble.QuorumPortOf(members[2]), () => bitsPerSecond / 8);
         ProgramMember leader = await ensemble.RedirectAsync(
             new() { [members[0]] = first.Port, [members[1]] = second.Port, [members[2]] = third.Port });
         int epoch = await ensemble.WriteAsync(leader);
