@@ -8,20 +8,18 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
 {
     private const string SessionThread = "coordination client";
 
-    private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_single_callers_continuation_runs_on_the_session_thread()
     {
         await using CoordinationClient client = server.Connect();
-        await client.ConnectAsync(Cancelled);
+        await client.ConnectAsync(Cancellation);
 
         int inPlace = await Task.Run(async () =>
         {
             int found = 0;
             for (int i = 0; i < 200; i++)
             {
-                await client.ExistsAsync("/", Cancelled);
+                await client.ExistsAsync("/", Cancellation);
                 found += Thread.CurrentThread.Name == SessionThread ? 1 : 0;
             }
 
@@ -35,7 +33,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     public async Task Continuations_of_several_callers_run_in_parallel()
     {
         await using CoordinationClient client = server.Connect();
-        await client.ConnectAsync(Cancelled);
+        await client.ConnectAsync(Cancellation);
 
         // Each caller blocks until the other arrives, which would deadlock if they shared a thread.
         for (int i = 0; i < 20; i++)
@@ -43,8 +41,8 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
             using var both = new Barrier(2);
             Task<bool>[] callers = [.. Enumerable.Range(0, 2).Select(_ => Task.Run(async () =>
             {
-                await client.ExistsAsync("/", Cancelled);
-                return both.SignalAndWait(Hang.Limit, Cancelled);
+                await client.ExistsAsync("/", Cancellation);
+                return both.SignalAndWait(Hang.Limit, Cancellation);
             }))];
             Assert.All(await Task.WhenAll(callers), Assert.True);
         }
@@ -54,14 +52,14 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     public async Task A_continuation_that_blocks_on_another_call_still_gets_its_response()
     {
         await using CoordinationClient client = server.Connect();
-        await client.ConnectAsync(Cancelled);
+        await client.ConnectAsync(Cancellation);
 
         await Task.Run(async () =>
         {
             for (int i = 0; i < 50; i++)
             {
-                await client.ExistsAsync("/", Cancelled);
-                Assert.True(client.ExistsAsync("/", Cancelled).AsTask().Wait(Hang.Limit, Cancelled));
+                await client.ExistsAsync("/", Cancellation);
+                Assert.True(client.ExistsAsync("/", Cancellation).AsTask().Wait(Hang.Limit, Cancellation));
             }
         });
     }
@@ -71,7 +69,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     {
         var clock = new ObservedTimeProvider();
         await using CoordinationClient client = server.Connect(clock: clock);
-        SessionInfo session = await client.ConnectAsync(Cancelled);
+        SessionInfo session = await client.ConnectAsync(Cancellation);
         using IDisposable hold = client.HoldSession();
         using var release = new ManualResetEventSlim();
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -79,23 +77,23 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
         Task blocking = Task.Run(async () =>
         {
             do
-                await client.ExistsAsync("/", Cancelled);
+                await client.ExistsAsync("/", Cancellation);
             while (Thread.CurrentThread.Name != SessionThread);
             blocked.SetResult();
-            release.Wait(Cancelled);
+            release.Wait(Cancellation);
         });
-        await blocked.Task.WaitAsync(Cancelled);
+        await blocked.Task.WaitAsync(Cancellation);
 
         // Without heartbeats the session would be lost before its timeout has passed.
         TimeSpan safeFor = session.SafeFor;
         for (int i = 0; i < 5; i++)
         {
             clock.Advance(session.Timeout / 5);
-            await Eventually.HoldsAsync(() => session.SafeFor == safeFor, Hang.Limit, static () => "no heartbeat was answered", Cancelled);
+            await Eventually.HoldsAsync(() => session.SafeFor == safeFor, static () => "no heartbeat was answered");
         }
 
         Assert.False(session.Lost.IsCancellationRequested);
-        Assert.NotNull(await client.ExistsAsync("/", Cancelled));
+        Assert.NotNull(await client.ExistsAsync("/", Cancellation));
         release.Set();
         await blocking;
         Assert.Equal(session.Id, client.Session.Id);
@@ -105,7 +103,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
     public async Task Every_call_and_watch_completes_while_the_session_thread_is_replaced()
     {
         await using CoordinationClient client = server.Connect();
-        await client.ConnectAsync(Cancelled);
+        await client.ConnectAsync(Cancellation);
         string[] paths = [.. Enumerable.Range(0, 4).Select(_ => "/" + Guid.NewGuid().ToString("N"))];
 
         await Task.WhenAll(paths.Select((path, seed) => Task.Run(async () =>
@@ -113,14 +111,14 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
             var random = new Random(seed);
             for (int i = 0; i < ProofScale.Of(50, 150, 150); i++)
             {
-                await client.CreateAsync(path, default, cancellationToken: Cancelled);
-                Task gone = client.WaitUntilDeletedAsync(path, Cancelled).AsTask();
+                await client.CreateAsync(path, default, cancellationToken: Cancellation);
+                Task gone = client.WaitUntilDeletedAsync(path, Cancellation).AsTask();
                 if (random.Next(8) == 0)
                     Thread.Sleep(random.Next(6));
                 if (random.Next(4) == 0)
-                    Assert.True(client.DeleteAsync(path, cancellationToken: Cancelled).AsTask().Result);
+                    Assert.True(client.DeleteAsync(path, cancellationToken: Cancellation).AsTask().Result);
                 else
-                    await client.DeleteAsync(path, cancellationToken: Cancelled);
+                    await client.DeleteAsync(path, cancellationToken: Cancellation);
                 await gone;
             }
         })));

@@ -31,8 +31,6 @@ public sealed class BackgroundTelemetryTests : IClassFixture<OurFixture>, IDispo
         ActivitySource.AddActivityListener(_listener);
     }
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose() => _listener.Dispose();
 
     [Fact]

@@ -11,8 +11,6 @@ public sealed class BrokenListenerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_client_recovers_from_a_lost_session_when_the_meter_listener_throws()
     {

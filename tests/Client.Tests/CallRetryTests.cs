@@ -10,8 +10,6 @@ public sealed class CallRetryTests
 {
     private int _retries;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_throttled_call_is_retried_as_the_pipeline_specifies()
     {

@@ -44,8 +44,6 @@ public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
         _meterListener.Start();
     }
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose()
     {
         _spanListener.Dispose();

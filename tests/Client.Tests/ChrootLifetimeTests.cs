@@ -6,8 +6,6 @@ namespace Coordination.Client.Tests;
 /// <summary>The server does not delete a chroot that the client created.</summary>
 public sealed class ChrootLifetimeTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Idle_chroot_keeps_its_data()
     {

@@ -7,8 +7,6 @@ public sealed class ChrootWatchTests(OurFixture server) : IClassFixture<OurFixtu
 {
     private readonly ZnodePath _chroot = $"/{Guid.NewGuid():N}";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Root_is_never_reported_as_absent()
     {

@@ -31,8 +31,6 @@ public sealed class ClientGaugeTests : IDisposable
         _listener.Start();
     }
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     private IMeterFactory Factory => _services.GetRequiredService<IMeterFactory>();
 
     public void Dispose()

@@ -7,8 +7,6 @@ namespace Coordination.Client.Tests;
 /// <summary>A connection string either means the same as its clean form or is rejected with the cause and an example.</summary>
 public sealed class ConnectionStringTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(" a:2181 , b ,", "a:2181|b:2181", "")]
     [InlineData("a:2181\n", "a:2181", "")]

@@ -10,8 +10,6 @@ public sealed partial class CreateOrSetTests(OurFixture server) : IClassFixture<
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Text_is_created_with_its_parents_and_then_replaced()
     {

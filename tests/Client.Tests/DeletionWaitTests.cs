@@ -6,8 +6,6 @@ namespace Coordination.Client.Tests;
 /// <summary>A wait for a deletion refers to the znode that the caller has seen.</summary>
 public sealed class DeletionWaitTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>
     /// A barrier opens and closes again while a waiter arrives, and an earlier waiter's watch delivers the deletion event.
     /// </summary>

@@ -14,8 +14,6 @@ namespace Coordination.Client.Tests;
 /// <summary>Resolves the client from a service container.</summary>
 public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<OurFixture>
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Adding_the_client_twice_registers_it_once_and_merges_the_options()
     {

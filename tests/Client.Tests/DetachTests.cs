@@ -6,8 +6,6 @@ namespace Coordination.Client.Tests;
 /// <summary>A detached session carries no state that the next client could not clean up.</summary>
 public sealed class DetachTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_session_hold_taken_while_the_detach_is_queued_fails_the_detach()
     {

@@ -7,8 +7,6 @@ namespace Coordination.Client.Tests;
 /// <summary>A server that rejects every request from a connection without credentials.</summary>
 public sealed class EnforcedAuthenticationTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Credentials_precede_the_request_that_closes_a_lost_session()
     {

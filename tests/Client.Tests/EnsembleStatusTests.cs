@@ -143,7 +143,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         EnsembleStatus status = new();
         await Eventually.HoldsAsync(
             async () => condition(status = await client.GetEnsembleStatusAsync(WithMetrics, Cancellation)),
-            Hang.Limit, () => string.Join('\n', status.Servers), Cancellation);
+            () => string.Join('\n', status.Servers));
         return status;
     }
 }

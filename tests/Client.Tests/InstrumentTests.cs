@@ -10,8 +10,6 @@ namespace Coordination.Client.Tests;
 /// <summary>The instruments match the documentation, and telemetry can be disabled.</summary>
 public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixture>
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Names_and_units_are_those_of_the_documentation()
     {

@@ -8,8 +8,6 @@ namespace Coordination.Client.Tests;
 /// <summary>Results can be returned from a web endpoint, with reflection and with a source-generated context.</summary>
 public sealed partial class JsonSerializationTests(OurFixture server) : IClassFixture<OurFixture>
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

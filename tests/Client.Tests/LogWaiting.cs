@@ -9,7 +9,7 @@ internal static class LogWaiting
     /// <summary>Returns the first message that contains the text.</summary>
     public static async Task<string> WaitForAsync(this FakeLogger logger, string text)
     {
-        await Eventually.HoldsAsync(() => Find() is not null, Hang.Limit, () => string.Join('\n', logger.Collector.GetSnapshot()));
+        await Eventually.HoldsAsync(() => Find() is not null, () => string.Join('\n', logger.Collector.GetSnapshot()));
         return Find()!;
 
         string? Find() => logger.Collector.GetSnapshot().FirstOrDefault(record => record.Message.Contains(text, StringComparison.Ordinal))?.Message;

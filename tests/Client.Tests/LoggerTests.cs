@@ -8,8 +8,6 @@ namespace Coordination.Client.Tests;
 /// <summary>A logger that blocks or throws does not affect the session.</summary>
 public sealed class LoggerTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_logger_that_blocks_does_not_delay_the_loss_of_the_session()
     {

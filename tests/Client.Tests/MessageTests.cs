@@ -7,8 +7,6 @@ namespace Coordination.Client.Tests;
 /// <summary>Exception and log messages name the real cause and the remedy.</summary>
 public sealed class MessageTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

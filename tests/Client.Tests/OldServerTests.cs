@@ -12,8 +12,6 @@ public sealed class OldServerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task An_unsupported_create_reports_the_required_version_and_an_earlier_read_is_retried()
     {

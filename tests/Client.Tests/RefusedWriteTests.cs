@@ -12,8 +12,6 @@ public sealed class RefusedWriteTests
 
     private readonly ObservedTimeProvider _clock = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_rejected_guaranteed_delete_throws_and_retries_in_the_background()
     {
@@ -35,7 +33,7 @@ public sealed class RefusedWriteTests
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"));
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat));
         await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok);
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Hang.Limit, static () => "it is still pending", Cancellation);
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "it is still pending");
     }
 
     /// <summary>A later znode of the same client is kept. A znode created after the call but before the rejection is deleted.</summary>
@@ -58,7 +56,7 @@ public sealed class RefusedWriteTests
         if (isDeleted)
             await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok, zxid: 10);
 
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, Hang.Limit, static () => "it is still pending", Cancellation);
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "it is still pending");
     }
 
     /// <summary>A new znode with the same name could have the same version.</summary>
@@ -93,8 +91,7 @@ public sealed class RefusedWriteTests
         }
 
         await _clock.AdvanceToTimerAsync(RetryPause, timers: 3);
-        await Eventually.HoldsAsync(
-            () => client.PendingGuaranteedDeletes == 1, Hang.Limit, () => $"{client.PendingGuaranteedDeletes} are pending", Cancellation);
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 1, () => $"{client.PendingGuaranteedDeletes} are pending");
         await client.DisposeAsync();
         await refusing;
     }

@@ -9,8 +9,6 @@ public sealed class RequestSizeTests
     // The size of the xid and operation, the two length prefixes, the path and the version.
     private const int Around = 8 + 8 + 2 + 4;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task An_oversized_request_fails_without_affecting_others_and_the_largest_one_is_sent()
     {

@@ -30,8 +30,6 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         },
         _clock);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("other")]
     [InlineData(null)]
@@ -100,7 +98,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         string? problem = _client.ConnectionProblem;
 
         broken.Dispose();
-        await Eventually.HoldsAsync(() => _client.ConnectionProblem != problem, Hang.Limit, static () => "the client saw no failure", Cancellation);
+        await Eventually.HoldsAsync(() => _client.ConnectionProblem != problem, static () => "the client saw no failure");
 
         // A handshake within the session timeout would prolong the session.
         _clock.Advance(SessionTimeout);

@@ -11,8 +11,6 @@ public sealed class ScriptedServerTests
 
     private readonly ObservedTimeProvider _clock = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task An_out_of_order_reply_closes_the_connection_and_the_read_is_sent_again()
     {

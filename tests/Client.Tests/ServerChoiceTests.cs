@@ -9,8 +9,6 @@ namespace Coordination.Client.Tests;
 /// <summary>How a client chooses a server and resolves its address.</summary>
 public sealed class ServerChoiceTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_name_is_looked_up_again_for_every_attempt()
     {

@@ -9,8 +9,6 @@ namespace Coordination.Client.Tests;
 /// <summary>DNS servers that respond late or not at all. The resolver is injected, and every name resolves to loopback.</summary>
 public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Answer_that_arrives_after_the_attempt_timed_out_is_used()
     {

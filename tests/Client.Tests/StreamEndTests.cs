@@ -10,8 +10,6 @@ public sealed class StreamEndTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_stream_that_waits_for_its_server_ends_with_the_client()
     {

@@ -11,8 +11,6 @@ public abstract class TlsClientSetup : IDisposable
 
     protected TestAuthority Authority { get; } = new();
 
-    protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose()
     {
         Authority.Dispose();

@@ -8,8 +8,6 @@ public sealed class UnknownOutcomeTests
 {
     private readonly ObservedTimeProvider _clock = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_write_with_a_malformed_response_has_an_unknown_outcome()
     {

@@ -8,8 +8,6 @@ namespace Coordination.Client.Tests;
 [Collection(nameof(Alone))]
 public sealed class UnobservedFailureTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Denied_reads_of_a_tree_leave_no_unobserved_exception() =>
         Assert.DoesNotContain(await UnobservedAsync(ReadForbiddenTreeAsync), static text => text.Contains("/forbidden", StringComparison.Ordinal));

@@ -19,8 +19,6 @@ public sealed class WakeUpTests : IDisposable
         _wake.BeginWait();
     }
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Spin_ends_when_there_is_input()
     {

@@ -93,9 +93,8 @@ public sealed class HostingTests
         Assert.Equal(0, site.App.Services.GetRequiredService<ICoordinationClient>().Session.Id);
         await Eventually.HoldsAsync(
             async () => (await site.GetAsync("api/locks")).Status == HttpStatusCode.OK && await HasAsync("zk_watch_count\t1"),
-            Hang.Limit,
             static () => "The scan set no watch.");
-        await Eventually.HoldsAsync(() => HasAsync("zk_watch_count\t0"), Hang.Limit, static () => "The watch is still set.");
+        await Eventually.HoldsAsync(() => HasAsync("zk_watch_count\t0"), static () => "The watch is still set.");
     }
 
     [Fact]

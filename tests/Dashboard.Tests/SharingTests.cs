@@ -26,7 +26,7 @@ public sealed class SharingTests
 
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => shared.GetAsync())), Assert.Null);
         slow.SetResult([]);
-        await Eventually.HoldsAsync(async () => await shared.GetAsync() is not null, Hang.Limit, static () => "The read has no result.");
+        await Eventually.HoldsAsync(async () => await shared.GetAsync() is not null, static () => "The read has no result.");
         Assert.Equal(1, reads);
     }
 

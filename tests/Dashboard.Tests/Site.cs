@@ -117,7 +117,7 @@ internal sealed class Site : IAsyncDisposable
     {
         JsonNode? reply = null;
         await Eventually.HoldsAsync(
-            async () => until(reply = JsonNode.Parse(await Http.GetStringAsync($"api/{view}"))!), Hang.Limit, () => $"{view} is {reply}");
+            async () => until(reply = JsonNode.Parse(await Http.GetStringAsync($"api/{view}"))!), () => $"{view} is {reply}");
         return reply!;
     }
 

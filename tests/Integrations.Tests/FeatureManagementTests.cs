@@ -35,6 +35,6 @@ public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixtur
         await BecomesAsync(false);
 
         Task BecomesAsync(bool enabled) => Eventually.HoldsAsync(
-            async () => await features.IsEnabledAsync("NewCheckout") == enabled, Hang.Limit, () => $"the flag is not {enabled}");
+            async () => await features.IsEnabledAsync("NewCheckout") == enabled, () => $"the flag is not {enabled}");
     }
 }

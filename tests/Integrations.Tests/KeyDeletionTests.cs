@@ -129,7 +129,6 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
         NewKey(Manager(running));
         await Eventually.HoldsAsync(
             () => Record.Exception(() => protector.Unprotect(cookie)) is CryptographicException,
-            Hang.Limit,
             static () => "the deleted key is still in use");
     }
 

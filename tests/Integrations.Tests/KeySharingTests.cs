@@ -80,7 +80,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
         proxy.RefusesConnections = true;
         proxy.CutAll();
         ICoordinationClient client = running.GetRequiredService<ICoordinationClient>();
-        await Eventually.HoldsAsync(() => client.ConnectionProblem is not null, Hang.Limit, static () => "the client is still connected");
+        await Eventually.HoldsAsync(() => client.ConnectionProblem is not null, static () => "the client is still connected");
         Assert.Null(Ring(running).GetAuthenticatedEncryptorByKeyId(Guid.Empty, out _));
         Assert.Equal([1], protector.Unprotect(cookie));
     }

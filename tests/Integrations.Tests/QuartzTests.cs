@@ -19,8 +19,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
         using IHost second = await StartAsync();
         Runs secondRuns = second.Services.GetRequiredService<Runs>();
         ILeaderLatch latch = second.Services.GetRequiredService<QuartzLeader>().Latch;
-        await Eventually.HoldsAsync(
-            async () => (await latch.GetParticipantsAsync()).Count == 2, Hang.Limit, static () => "the second has not joined");
+        await Eventually.HoldsAsync(async () => (await latch.GetParticipantsAsync()).Count == 2, static () => "the second has not joined");
         await TicksAsync(firstRuns);
         Assert.Equal(0, secondRuns.Ticks);
 
@@ -39,7 +38,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
     }
 
     private static Task UntilAsync(Func<bool> condition) =>
-        Eventually.HoldsAsync(condition, Hang.Limit, static () => "the jobs did not reach the expected state");
+        Eventually.HoldsAsync(condition, static () => "the jobs did not reach the expected state");
 
     private static Task TicksAsync(Runs runs)
     {

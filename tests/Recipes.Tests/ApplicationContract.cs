@@ -102,7 +102,7 @@ public abstract class ApplicationContract
             Assert.False(workers[i].IsLeading);
             if (i == 4)
                 break;
-            await RecipeWorld.UntilAsync(() => Task.FromResult(workers[i + 1].IsLeading), "the next instance leads");
+            await RecipeWorld.UntilAsync(() => workers[i + 1].IsLeading, "the next instance leads");
             TimeSpan gap = Stopwatch.GetElapsedTime(workers[i].Ended, workers[i + 1].Began);
             longest = gap > longest ? gap : longest;
         }

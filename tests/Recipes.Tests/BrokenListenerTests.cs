@@ -84,5 +84,5 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     }
 
     private Task UntilNothingIsLeftAsync(FakeClient client) =>
-        RecipeWorld.UntilAsync(() => Task.FromResult(_world.Tree.Ephemerals().Count == 0 && client.Holds == 0), "nothing is left");
+        RecipeWorld.UntilAsync(() => _world.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
 }

@@ -7,8 +7,6 @@ namespace Coordination.Recipes.Tests;
 /// <summary>A user's unit test can lose a lock without waiting for a session timeout.</summary>
 public sealed class ExpiryTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Expiring_a_session_cancels_its_lost_token_and_frees_the_lock_every_time()
     {

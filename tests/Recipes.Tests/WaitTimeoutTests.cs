@@ -122,7 +122,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         await RecipeWorld.UntilChildrenAsync(holder, Path, 3);
         proxy.RefusesConnections = true;
         proxy.CutAll();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(proxy.AcceptedConnections > 2), "a reconnect has failed");
+        await RecipeWorld.UntilAsync(() => proxy.AcceptedConnections > 2, "a reconnect has failed");
 
         _time.Advance(TimeSpan.FromMinutes(1));
         await cancel.CancelAsync();

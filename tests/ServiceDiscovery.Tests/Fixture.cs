@@ -23,8 +23,6 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     private readonly List<WebApplication> _applications = [];
     private readonly List<IServiceRegistration> _registrations = [];
 
-    public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public EmbeddedServer Server => server;
 
     /// <summary>Gets the host names that a caller would have looked up in DNS, with their ports.</summary>
@@ -63,9 +61,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
                     answers.Add(await call());
                 return answers.SetEquals(names);
             },
-            Hang.Limit,
-            () => $"expected {string.Join(", ", names)}, but {string.Join(", ", answers)} answered",
-            Cancellation);
+            () => $"expected {string.Join(", ", names)}, but {string.Join(", ", answers)} answered");
     }
 
     public static Task<string> GetAsync(WebApplication caller, string url, string client = "") =>

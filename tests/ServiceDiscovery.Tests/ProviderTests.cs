@@ -178,7 +178,7 @@ public sealed class ProviderTests : IAsyncLifetime
         Assert.Single(directory.ReceivedCalls());
         Assert.True(stock.HasObservers);
         await client.DeleteAsync("/services/stock");
-        await Eventually.HoldsAsync(() => !stock.HasObservers, Hang.Limit, static () => "the watch of a deleted service ends", Cancellation);
+        await Eventually.HoldsAsync(() => !stock.HasObservers, static () => "the watch of a deleted service ends");
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class ProviderTests : IAsyncLifetime
 
         await time.AdvanceToTimerAsync(TimeSpan.FromSeconds(1));
 
-        await Eventually.HoldsAsync(() => watch.Read().Instances.Count == 1, Hang.Limit, static () => "the watch recovers", Cancellation);
+        await Eventually.HoldsAsync(() => watch.Read().Instances.Count == 1, static () => "the watch recovers");
     }
 
     [Fact]
@@ -240,7 +240,7 @@ public sealed class ProviderTests : IAsyncLifetime
         signal.Raise();
 
         Assert.False(await seenByCallback.Task.WaitAsync(Hang.Limit, Cancellation));
-        await Eventually.HoldsAsync(() => signal.HasChanged, Hang.Limit, static () => "the change is reported", Cancellation);
+        await Eventually.HoldsAsync(() => signal.HasChanged, static () => "the change is reported");
     }
 
     [Theory]
@@ -283,8 +283,7 @@ public sealed class ProviderTests : IAsyncLifetime
 
             TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
             using IDisposable registration = source.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
-            await Eventually.HoldsAsync(
-                () => changed.Task.IsCompleted, Hang.Limit, () => $"{address} still resolves to {string.Join(", ", actual)}", Cancellation);
+            await Eventually.HoldsAsync(() => changed.Task.IsCompleted, () => $"{address} still resolves to {string.Join(", ", actual)}");
         }
     }
 

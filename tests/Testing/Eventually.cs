@@ -38,4 +38,11 @@ public static class Eventually
     public static Task HoldsAsync(
         Func<bool> condition, TimeSpan patience, Func<string> excuse, CancellationToken cancellationToken = default) =>
         HoldsAsync(() => Task.FromResult(condition()), patience, excuse, cancellationToken);
+
+    /// <summary>Polls until a condition holds, for at most <see cref="Hang.Limit"/> and until the test is cancelled.</summary>
+    public static Task HoldsAsync(Func<Task<bool>> condition, Func<string> excuse) =>
+        HoldsAsync(condition, Hang.Limit, excuse, CurrentTest.Cancellation);
+
+    /// <inheritdoc cref="HoldsAsync(Func{Task{bool}}, Func{string})"/>
+    public static Task HoldsAsync(Func<bool> condition, Func<string> excuse) => HoldsAsync(() => Task.FromResult(condition()), excuse);
 }

@@ -13,7 +13,7 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
 
     /// <summary>Waits until a number of timers are set to fire for the first time exactly this long from now.</summary>
     public Task WaitForTimerAsync(TimeSpan dueTime, int timers = 1) => Eventually.HoldsAsync(
-        () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers, Hang.Limit, () => $"no timer is due in {dueTime}.");
+        () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers, () => $"no timer is due in {dueTime}.");
 
     /// <summary>Waits as <see cref="WaitForTimerAsync"/> does, then advances the clock to that timer.</summary>
     public async Task AdvanceToTimerAsync(TimeSpan dueTime, int timers = 1)
@@ -29,7 +29,6 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
             Advance(step);
             return condition();
         },
-        Hang.Limit,
         () => $"expected that {what}.");
 
     /// <summary>
@@ -38,7 +37,7 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
     /// </summary>
     public async Task AdvanceUntilAsync(Task task, TimeSpan step)
     {
-        await Eventually.HoldsAsync(Step, Hang.Limit, static () => "the task did not complete.");
+        await Eventually.HoldsAsync(Step, static () => "the task did not complete.");
         await task;
 
         bool Step()

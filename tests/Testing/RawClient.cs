@@ -83,7 +83,7 @@ public sealed class RawClient : IDisposable
     public static async Task<RawClient> ConnectWhenServingAsync(EndPoint server, int timeoutMilliseconds, Func<string> describe)
     {
         RawClient? client = null;
-        await Eventually.HoldsAsync(TryConnectAsync, Hang.Limit, describe, Xunit.TestContext.Current.CancellationToken);
+        await Eventually.HoldsAsync(TryConnectAsync, describe);
         return client!;
 
         async Task<bool> TryConnectAsync()

@@ -10,38 +10,36 @@ public sealed class SubtreeRestoreTests
 {
     private static readonly Acl[] NoAdmin = [new(Permissions.All & ~Permissions.Admin, "world", "anyone")];
 
-    private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_deleted_subtree_is_restored_with_its_ancestors_ACLs_and_kinds_but_without_ephemerals()
     {
         await using TestTool tool = await TestTool.StartAsync(new EmbeddedServerOptions { Configure = static options => options.ExtendedTypes = true });
-        await tool.Client.CreateAsync("/app", new byte[] { 9 }, cancellationToken: Stop);
+        await tool.Client.CreateAsync("/app", new byte[] { 9 }, cancellationToken: Cancellation);
         await tool.Client.BeginTransaction()
             .Create("/app/a b", new byte[] { 0, 255 }, new CreateOptions { Acl = NoAdmin })
             .Create("/app/a b/box", default, new CreateOptions { Kind = CreateKind.Container })
             .Create("/app/a b/box/é", new byte[] { 1 })
             .Create("/app/a b/ttl", default, new CreateOptions { TimeToLive = TimeSpan.FromHours(1) })
             .Create("/app/other", default)
-            .CommitAsync(Stop);
-        Znode last = await tool.Client.CreateAsync("/app/a b/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Stop);
+            .CommitAsync(Cancellation);
+        Znode last = await tool.Client.CreateAsync("/app/a b/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Cancellation);
         foreach (string path in (string[])["a b/lock", "a b/ttl", "a b/box/é", "a b/box", "a b", "other"])
-            await tool.Client.DeleteAsync($"/app/{path}", cancellationToken: Stop);
-        await tool.Client.DeleteAsync("/app", cancellationToken: Stop);
+            await tool.Client.DeleteAsync($"/app/{path}", cancellationToken: Cancellation);
+        await tool.Client.DeleteAsync("/app", cancellationToken: Cancellation);
 
         CommandResult result = await tool.RunAsync("restore", tool.Server.DataDirectory, "--to", $"{last.Stat.Czxid}", "--subtree", "/app/a b/");
 
         result.Expect(ExitCodes.Success, "Versions and TTLs restart");
         Assert.Contains($"as of 0x{last.Stat.Czxid:x} (20", result.Output, StringComparison.Ordinal);
         Assert.Contains("5 created, 0 overwritten, 0 unchanged, 0 kept, 1 ephemeral skipped", result.Output, StringComparison.Ordinal);
-        Assert.Equal(["a b"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names);
-        Assert.Equal([9], (await tool.Client.TryGetAsync("/app", Stop))!.Data.ToArray());
-        Assert.Equal([0, 255], (await tool.Client.TryGetAsync("/app/a b", Stop))!.Data.ToArray());
-        Assert.Equal(NoAdmin, (await tool.Client.GetAclAsync("/app/a b", Stop)).Entries);
+        Assert.Equal(["a b"], (await tool.Client.GetChildrenAsync("/app", Cancellation)).Names);
+        Assert.Equal([9], (await tool.Client.TryGetAsync("/app", Cancellation))!.Data.ToArray());
+        Assert.Equal([0, 255], (await tool.Client.TryGetAsync("/app/a b", Cancellation))!.Data.ToArray());
+        Assert.Equal(NoAdmin, (await tool.Client.GetAclAsync("/app/a b", Cancellation)).Entries);
 
         // Clients cannot see the kind of a znode.
         Server.Tree.DataTree tree = Server.Runtime.Backup.RetainedHistory.Load(
-            Server.Storage.PhysicalDisk.Instance, new() { DataDirectory = tool.Server.DataDirectory }, default, Stop).State.Tree;
+            Server.Storage.PhysicalDisk.Instance, new() { DataDirectory = tool.Server.DataDirectory }, default, Cancellation).State.Tree;
         Assert.Equal(Server.Tree.ZnodeOwner.Container, tree.Find("/app/a b/box")!.Value.Stat.EphemeralOwner);
         Assert.Equal(Server.Tree.ZnodeOwner.WithTimeToLive(3_600_000), tree.Find("/app/a b/ttl")!.Value.Stat.EphemeralOwner);
     }
@@ -51,23 +49,23 @@ public sealed class SubtreeRestoreTests
     {
         await using TestTool tool = await TestTool.StartAsync();
         string point = await CreateAsync(tool, "/app", "/app/changed", "/app/gone");
-        await tool.Client.SetAsync("/app/changed", new byte[] { 2 }, cancellationToken: Stop);
-        await tool.Client.SetAclAsync("/app", [.. Acl.Open, .. Acl.ReadOnly], cancellationToken: Stop);
-        await tool.Client.DeleteAsync("/app/gone", cancellationToken: Stop);
+        await tool.Client.SetAsync("/app/changed", new byte[] { 2 }, cancellationToken: Cancellation);
+        await tool.Client.SetAclAsync("/app", [.. Acl.Open, .. Acl.ReadOnly], cancellationToken: Cancellation);
+        await tool.Client.DeleteAsync("/app/gone", cancellationToken: Cancellation);
         await CreateAsync(tool, "/app/new");
         string[] restore = ["restore", tool.Server.DataDirectory, "--to", point, "--subtree", "/", "--json"];
 
         Assert.Equal(2, (await tool.SucceedAsync([.. restore, "--overwrite", "--dry-run"])).Json.GetProperty("overwritten").GetInt32());
-        Assert.Null(await tool.Client.ExistsAsync("/app/gone", Stop));
+        Assert.Null(await tool.Client.ExistsAsync("/app/gone", Cancellation));
 
         JsonElement kept = (await tool.RunAsync(restore)).Expect(ExitCodes.Success, "--overwrite").Json.GetProperty("kept");
         Assert.Equal(["/app", "/app/changed"], kept.EnumerateArray().Select(static path => path.GetString()), StringComparer.Ordinal);
-        Assert.Equal([2], (await tool.Client.TryGetAsync("/app/changed", Stop))!.Data.ToArray());
+        Assert.Equal([2], (await tool.Client.TryGetAsync("/app/changed", Cancellation))!.Data.ToArray());
 
         await tool.SucceedAsync([.. restore, "--overwrite"]);
-        Assert.Equal([1], (await tool.Client.TryGetAsync("/app/changed", Stop))!.Data.ToArray());
-        Assert.Equal(Acl.Open, (await tool.Client.GetAclAsync("/app", Stop)).Entries);
-        Assert.Equal(["changed", "gone", "new"], (await tool.Client.GetChildrenAsync("/app", Stop)).Names.Order(StringComparer.Ordinal));
+        Assert.Equal([1], (await tool.Client.TryGetAsync("/app/changed", Cancellation))!.Data.ToArray());
+        Assert.Equal(Acl.Open, (await tool.Client.GetAclAsync("/app", Cancellation)).Entries);
+        Assert.Equal(["changed", "gone", "new"], (await tool.Client.GetChildrenAsync("/app", Cancellation)).Names.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -79,7 +77,7 @@ public sealed class SubtreeRestoreTests
         string source = Path.Combine(tool.Server.DataDirectory, "version-2");
         await tool.SucceedAsync("restore", source, "--subtree", "/app", "--into", "/copy", "-s", $"{tool.Server.ConnectionString}/shop");
 
-        Assert.Equal([1], (await tool.Client.TryGetAsync("/shop/copy/key", Stop))!.Data.ToArray());
+        Assert.Equal([1], (await tool.Client.TryGetAsync("/shop/copy/key", Cancellation))!.Data.ToArray());
     }
 
     [Fact]
@@ -105,7 +103,7 @@ public sealed class SubtreeRestoreTests
     {
         long zxid = 0;
         foreach (string path in paths)
-            zxid = (await tool.Client.CreateAsync(path, new byte[] { 1 }, cancellationToken: Stop)).Stat.Czxid;
+            zxid = (await tool.Client.CreateAsync(path, new byte[] { 1 }, cancellationToken: Cancellation)).Stat.Czxid;
         return $"0x{zxid:x}";
     }
 }

@@ -108,5 +108,5 @@ public sealed class RecipeCommandTests : IAsyncLifetime
         (await _tool.RunAsync("locks", "job")).Expect(ExitCodes.Success, "try /locks/job");
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>
-        Eventually.HoldsAsync(condition, Hang.Limit, static () => "The znodes did not reach the expected state.");
+        Eventually.HoldsAsync(condition, static () => "The znodes did not reach the expected state.");
 }

@@ -61,8 +61,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         {
             var shown = (await ConfigAsync(["get", "--json", .. options])).Json.Deserialize<Dictionary<string, string?>>()!;
             Assert.Equal(Dump(expected), Dump(new ConfigurationBuilder().AddInMemoryCollection(shown).Build()));
-            await Eventually.HoldsAsync(
-                () => Dump(application).SequenceEqual(Dump(expected)), Hang.Limit, () => string.Join('\n', Dump(application)));
+            await Eventually.HoldsAsync(() => Dump(application).SequenceEqual(Dump(expected)), () => string.Join('\n', Dump(application)));
         }
     }
 

@@ -7,8 +7,6 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
 {
     private readonly string _chroot = $"/{Guid.NewGuid():N}/app";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     private CoordinationClient Inside => field ??= server.Connect(chroot: _chroot);
 
     private CoordinationClient Outside => field ??= server.Connect();

@@ -20,8 +20,6 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     private CoordinationClient _client = null!;
     private CoordinationClient _other = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _proxy = FaultProxy.Start(server.ConnectionString);
@@ -127,7 +125,8 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         using var children = new Recorder<ChildrenView>(_other.ObserveChildren(parent));
         _proxy.Heal();
 
-        await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Hang.Limit, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
+        await Eventually.HoldsAsync(
+            () => _client.PendingGuaranteedDeletes == 0, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
         await children.UntilAsync(view => view.Current is { Names.Count: 0 });
         await _other.SyncAsync(parent, Cancellation);
         Assert.Empty((await _other.GetChildrenAsync(parent, Cancellation)).Names);
@@ -149,7 +148,8 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         _proxy.RefusesConnections = false;
 
         await _other.WaitUntilDeletedAsync(path, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
-        await Eventually.HoldsAsync(() => _client.PendingGuaranteedDeletes == 0, Hang.Limit, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
+        await Eventually.HoldsAsync(
+            () => _client.PendingGuaranteedDeletes == 0, () => $"{_client.PendingGuaranteedDeletes} deletes are pending");
     }
 
     /// <summary>
@@ -221,7 +221,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
         _proxy.BlackHole();
         Advance(Short - TimeSpan.FromMilliseconds(1));
-        await Eventually.HoldsAsync(() => session.Lost.IsCancellationRequested, Hang.Limit, static () => "the session is not lost", Cancellation);
+        await Eventually.HoldsAsync(() => session.Lost.IsCancellationRequested, static () => "the session is not lost");
         Advance(Short / 2);
 
         Assert.True(await lostFirst.WaitAsync(Hang.Limit, Cancellation), "The znode went before the token fired.");
@@ -282,7 +282,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         for (int i = 0; _clock is not null && i < Probes; i++)
         {
             Advance(client.Session.Timeout / 5);
-            await Eventually.HoldsAsync(() => client.Session.SafeFor == atFirst, Hang.Limit, static () => "the deadline has not moved", Cancellation);
+            await Eventually.HoldsAsync(() => client.Session.SafeFor == atFirst, static () => "the deadline has not moved");
         }
 
         await enough.Task.WaitAsync(Hang.Limit, Cancellation);
@@ -331,7 +331,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => deletion);
 
-        await Eventually.HoldsAsync(async () => await server.CountWatchesAsync() == 0, Hang.Limit, () => "the server still holds watches");
+        await Eventually.HoldsAsync(async () => await server.CountWatchesAsync() == 0, () => "the server still holds watches");
     }
 
     private async Task<CoordinationClient> ConnectAsync(TimeSpan sessionTimeout, ObservedTimeProvider? clock = null)

@@ -7,8 +7,6 @@ namespace Coordination.Client.Tests;
 /// <summary>Queries of several znodes, ACLs and session transfer, tested against every kind of server.</summary>
 public abstract class InquiryContract(CoordinationServerFixture server)
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Several_znodes_are_read_at_once_and_the_absent_ones_are_null()
     {

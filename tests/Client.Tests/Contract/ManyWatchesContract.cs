@@ -17,8 +17,6 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
     private readonly ConcurrentDictionary<string, int> _events = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<int> _setWatches = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task All_watches_are_restored_exactly_once_after_a_reconnect()
     {
@@ -73,9 +71,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
 
     private static Task AllAsync(Watched[] watched, Func<Watched, bool> condition, string what) => Eventually.HoldsAsync(
         () => Array.TrueForAll(watched, one => condition(one)),
-        Hang.Limit,
-        () => $"{watched.Count(one => !condition(one))} of {watched.Length} are not {what}",
-        Cancellation);
+        () => $"{watched.Count(one => !condition(one))} of {watched.Length} are not {what}");
 
     private FrameVerdict Note(ProxiedFrame frame)
     {

@@ -7,8 +7,6 @@ namespace Coordination.Client.Tests;
 /// <summary>The behavior of every operation, tested against every kind of server.</summary>
 public abstract class OperationContract(CoordinationServerFixture server)
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_znode_is_created_read_changed_and_deleted()
     {

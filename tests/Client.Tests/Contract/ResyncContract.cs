@@ -20,8 +20,6 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
     private int _smallValues;
     private int _largeValues;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _writer = server.Connect(chroot: _chroot);

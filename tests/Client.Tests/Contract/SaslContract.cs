@@ -18,8 +18,6 @@ public abstract class SaslContract
 
     private readonly string _root = $"/{Guid.NewGuid():N}";
 
-    protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     protected abstract string Server { get; }
 
     /// <summary>The clients' clock: real time if the server needs heartbeats, or null for a stopped clock.</summary>

@@ -7,8 +7,6 @@ namespace Coordination.Client.Tests;
 /// <summary>The behavior of watch streams, tested against every kind of server.</summary>
 public abstract class WatchContract(CoordinationServerFixture server)
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Observe_reports_the_creation_change_and_deletion_of_a_znode()
     {

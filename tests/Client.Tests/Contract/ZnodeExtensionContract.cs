@@ -9,8 +9,6 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Every_write_accepts_text()
     {

@@ -8,8 +8,6 @@ public sealed class SessionReservationTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>The I/O thread can notice a hold long after its caller has checked the confirmation, for example after a pause.</summary>
     [Fact]
     public void A_confirmed_hold_gets_no_extra_time_although_pings_were_answered()

@@ -51,11 +51,11 @@ internal sealed class CacheInstance : IAsyncDisposable
         Cache.GetOrCreateAsync<string?>(key, static _ => throw new InvalidOperationException(), LookupOnly).AsTask().WaitAsync(Hang.Limit);
 
     public Task WaitForAsync(string key, string? value) =>
-        Eventually.HoldsAsync(async () => await FindAsync(key) == value, Hang.Limit, () => $"{key} is not '{value}'.");
+        Eventually.HoldsAsync(async () => await FindAsync(key) == value, () => $"{key} is not '{value}'.");
 
     /// <summary>Waits until reads are cached again.</summary>
     public Task WaitUntilCachingAsync() => Eventually.HoldsAsync(
-        async () => await GetAsync("probe", "cached") == await FindAsync("probe"), Hang.Limit, static () => "the cache is bypassed.");
+        async () => await GetAsync("probe", "cached") == await FindAsync("probe"), static () => "the cache is bypassed.");
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 }

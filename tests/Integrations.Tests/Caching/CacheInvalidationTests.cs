@@ -193,11 +193,11 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
         await using EmbeddedServer after = await EmbeddedServer.StartAsync(options);
         ICoordinationClient client = instance.Client;
         await Eventually.HoldsAsync(
-            () => client.ConnectionProblem?.Contains("older than", StringComparison.Ordinal) == true, Hang.Limit, () => $"{client.ConnectionProblem}");
+            () => client.ConnectionProblem?.Contains("older than", StringComparison.Ordinal) == true, () => $"{client.ConnectionProblem}");
 
         // The clock moves only once, because a later step could end the new session.
         instance.ClientClock.Advance(new CoordinationOptions().SessionTimeout);
-        await Eventually.HoldsAsync(() => client.Session.HistoryWasReset, Hang.Limit, static () => "the client has not reconnected.");
+        await Eventually.HoldsAsync(() => client.Session.HistoryWasReset, static () => "the client has not reconnected.");
         await instance.WaitUntilCachingAsync();
 
         await using CacheInstance started = await StartAsync(after.ConnectionString, shared);

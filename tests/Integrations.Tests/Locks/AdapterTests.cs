@@ -138,7 +138,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     {
         await Task.Run(Abandon);
 
-        await Eventually.HoldsAsync(IsFreeAsync, Hang.Limit, static () => "the lock is still held");
+        await Eventually.HoldsAsync(IsFreeAsync, static () => "the lock is still held");
 
         [MethodImpl(MethodImplOptions.NoInlining)]
         void Abandon() => Assert.NotNull(First.AcquireLock("a"));

@@ -20,21 +20,19 @@ public abstract class ProviderContract<TProvider>
     /// <summary>A provider with its own connection, as in another process.</summary>
     protected abstract TProvider Second { get; }
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task A_held_primitive_makes_Try_return_null_and_Acquire_time_out(PrimitiveKind kind)
     {
-        await using IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Token);
+        await using IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Cancellation);
         var other = Primitive.Of(Second, kind, "a");
 
-        Assert.Null(other.TryAcquire(default, Token));
-        Assert.Null(await other.TryAcquireAsync(default, Token));
-        Assert.Null(other.TryAcquire(Brief, Token));
-        Assert.Null(await other.TryAcquireAsync(Brief, Token));
-        Assert.Throws<TimeoutException>(() => other.Acquire(TimeSpan.Zero, Token));
-        await Assert.ThrowsAsync<TimeoutException>(async () => await other.AcquireAsync(Brief, Token));
+        Assert.Null(other.TryAcquire(default, Cancellation));
+        Assert.Null(await other.TryAcquireAsync(default, Cancellation));
+        Assert.Null(other.TryAcquire(Brief, Cancellation));
+        Assert.Null(await other.TryAcquireAsync(Brief, Cancellation));
+        Assert.Throws<TimeoutException>(() => other.Acquire(TimeSpan.Zero, Cancellation));
+        await Assert.ThrowsAsync<TimeoutException>(async () => await other.AcquireAsync(Brief, Cancellation));
     }
 
     [Fact]
@@ -51,15 +49,15 @@ public abstract class ProviderContract<TProvider>
     [MemberData(nameof(Kinds))]
     public async Task Without_a_timeout_Acquire_waits_for_the_release(PrimitiveKind kind)
     {
-        IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Token);
+        IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Cancellation);
         var other = Primitive.Of(Second, kind, "a");
-        Task<IDistributedSynchronizationHandle> waiting = other.AcquireAsync(null, Token).AsTask();
-        Assert.Null(await other.TryAcquireAsync(Brief, Token));
+        Task<IDistributedSynchronizationHandle> waiting = other.AcquireAsync(null, Cancellation).AsTask();
+        Assert.Null(await other.TryAcquireAsync(Brief, Cancellation));
         Assert.False(waiting.IsCompleted);
 
         await held.DisposeAsync();
 
-        await using IDistributedSynchronizationHandle next = await waiting.WaitAsync(Hang.Limit, Token);
+        await using IDistributedSynchronizationHandle next = await waiting.WaitAsync(Hang.Limit, Cancellation);
     }
 
     [Theory]
@@ -67,22 +65,22 @@ public abstract class ProviderContract<TProvider>
     public async Task Disposing_again_does_not_release_the_next_holder(PrimitiveKind kind)
     {
         var primitive = Primitive.Of(First, kind, "a");
-        IDistributedSynchronizationHandle first = primitive.Acquire(null, Token);
+        IDistributedSynchronizationHandle first = primitive.Acquire(null, Cancellation);
         first.Dispose();
-        using IDistributedSynchronizationHandle? second = primitive.TryAcquire(default, Token);
+        using IDistributedSynchronizationHandle? second = primitive.TryAcquire(default, Cancellation);
         Assert.NotNull(second);
 
         first.Dispose();
         await first.DisposeAsync();
 
-        Assert.Null(Primitive.Excluding(Second, kind, "a").TryAcquire(default, Token));
+        Assert.Null(Primitive.Excluding(Second, kind, "a").TryAcquire(default, Cancellation));
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task A_release_does_not_cancel_the_lost_token_but_makes_the_property_throw(PrimitiveKind kind)
     {
-        IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Token);
+        IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Cancellation);
         CancellationToken lost = handle.HandleLostToken;
         Assert.True(lost.CanBeCanceled);
 
@@ -96,12 +94,12 @@ public abstract class ProviderContract<TProvider>
     [MemberData(nameof(Kinds))]
     public async Task Losing_ownership_cancels_the_lost_token(PrimitiveKind kind)
     {
-        await using IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Token);
+        await using IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Cancellation);
         CancellationToken lost = handle.HandleLostToken;
 
         await RevokeFirstAsync();
 
-        await Eventually.HoldsAsync(() => lost.IsCancellationRequested, Hang.Limit, static () => "the token is not canceled", Token);
+        await Eventually.HoldsAsync(() => lost.IsCancellationRequested, static () => "the token is not canceled");
     }
 
     [Theory]
@@ -109,18 +107,18 @@ public abstract class ProviderContract<TProvider>
     public async Task Cancellation_ends_a_wait_and_leaves_nothing_held(PrimitiveKind kind)
     {
         var blocker = Primitive.Excluding(First, kind, "a");
-        IDistributedSynchronizationHandle held = await blocker.AcquireAsync(null, Token);
+        IDistributedSynchronizationHandle held = await blocker.AcquireAsync(null, Cancellation);
         var other = Primitive.Of(Second, kind, "a");
         using var source = new CancellationTokenSource();
         Task waiting = other.AcquireAsync(null, source.Token).AsTask();
-        Assert.Null(await other.TryAcquireAsync(default, Token));
+        Assert.Null(await other.TryAcquireAsync(default, Cancellation));
 
         await source.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Hang.Limit, Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Hang.Limit, Cancellation));
         Assert.True(waiting.IsCanceled);
         await held.DisposeAsync();
-        await using IDistributedSynchronizationHandle again = await blocker.AcquireAsync(Hang.Limit, Token);
+        await using IDistributedSynchronizationHandle again = await blocker.AcquireAsync(Hang.Limit, Cancellation);
     }
 
     [Theory]
@@ -145,10 +143,10 @@ public abstract class ProviderContract<TProvider>
         var primitive = Primitive.Of(First, kind, "a");
         foreach (TimeSpan timeout in (TimeSpan[])[TimeSpan.FromSeconds(-2), TimeSpan.FromMilliseconds(int.MaxValue + 1L)])
         {
-            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.Acquire(timeout, Token));
-            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.TryAcquire(timeout, Token));
-            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.AcquireAsync(timeout, Token).AsTask().Status);
-            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.TryAcquireAsync(timeout, Token).AsTask().Status);
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.Acquire(timeout, Cancellation));
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.TryAcquire(timeout, Cancellation));
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.AcquireAsync(timeout, Cancellation).AsTask().Status);
+            Assert.Throws<ArgumentOutOfRangeException>(() => primitive.TryAcquireAsync(timeout, Cancellation).AsTask().Status);
         }
 
         Assert.Throws<ArgumentNullException>(() => Primitive.Of(First, kind, null!));
@@ -161,8 +159,8 @@ public abstract class ProviderContract<TProvider>
         var primitive = Primitive.Of(First, kind, "a");
         TaskScheduler exclusive = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
 
-        await Task.Factory.StartNew(UseInBlockedContext, Token, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(Hang.Limit, Token);
-        await Task.Factory.StartNew(Use, Token, TaskCreationOptions.None, exclusive).WaitAsync(Hang.Limit, Token);
+        await Task.Factory.StartNew(UseInBlockedContext, Cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(Hang.Limit, Cancellation);
+        await Task.Factory.StartNew(Use, Cancellation, TaskCreationOptions.None, exclusive).WaitAsync(Hang.Limit, Cancellation);
 
         void UseInBlockedContext()
         {
@@ -197,11 +195,11 @@ public abstract class ProviderContract<TProvider>
         {
             var primitive = Primitive.Of(First, kind, name);
             Assert.Equal(name, primitive.Name);
-            handles.Add(await primitive.AcquireAsync(TimeSpan.Zero, Token));
+            handles.Add(await primitive.AcquireAsync(TimeSpan.Zero, Cancellation));
         }
 
         Assert.All(
-            await Task.WhenAll(names.Select(name => Primitive.Of(Second, kind, name).TryAcquireAsync(default, Token).AsTask())),
+            await Task.WhenAll(names.Select(name => Primitive.Of(Second, kind, name).TryAcquireAsync(default, Cancellation).AsTask())),
             Assert.Null);
         await Task.WhenAll(handles.Select(static handle => handle.DisposeAsync().AsTask()));
     }
@@ -209,20 +207,20 @@ public abstract class ProviderContract<TProvider>
     [Fact]
     public async Task Readers_share_the_lock_until_a_writer_waits()
     {
-        IDistributedSynchronizationHandle first = await First.AcquireReadLockAsync("a", TimeSpan.Zero, Token);
-        IDistributedSynchronizationHandle second = await Second.AcquireReadLockAsync("a", TimeSpan.Zero, Token);
+        IDistributedSynchronizationHandle first = await First.AcquireReadLockAsync("a", TimeSpan.Zero, Cancellation);
+        IDistributedSynchronizationHandle second = await Second.AcquireReadLockAsync("a", TimeSpan.Zero, Cancellation);
 
-        Task<IDistributedSynchronizationHandle> writer = Second.AcquireWriteLockAsync("a", null, Token).AsTask();
+        Task<IDistributedSynchronizationHandle> writer = Second.AcquireWriteLockAsync("a", null, Cancellation).AsTask();
 
-        await Eventually.HoldsAsync(ReaderIsRejectedAsync, Hang.Limit, static () => "new readers overtake the writer", Token);
+        await Eventually.HoldsAsync(ReaderIsRejectedAsync, static () => "new readers overtake the writer");
         await first.DisposeAsync();
         Assert.False(writer.IsCompleted);
         await second.DisposeAsync();
-        await using IDistributedSynchronizationHandle writing = await writer.WaitAsync(Hang.Limit, Token);
+        await using IDistributedSynchronizationHandle writing = await writer.WaitAsync(Hang.Limit, Cancellation);
 
         async Task<bool> ReaderIsRejectedAsync()
         {
-            await using IDistributedSynchronizationHandle? reader = await First.TryAcquireReadLockAsync("a", default, Token);
+            await using IDistributedSynchronizationHandle? reader = await First.TryAcquireReadLockAsync("a", default, Cancellation);
             return reader is null;
         }
     }
@@ -231,10 +229,10 @@ public abstract class ProviderContract<TProvider>
     public async Task A_semaphore_admits_its_maximum_count()
     {
         IDistributedSemaphore semaphore = First.CreateSemaphore("a", 2);
-        await using IDistributedSynchronizationHandle first = await semaphore.AcquireAsync(TimeSpan.Zero, Token);
-        await using IDistributedSynchronizationHandle second = await Second.AcquireSemaphoreAsync("a", 2, TimeSpan.Zero, Token);
+        await using IDistributedSynchronizationHandle first = await semaphore.AcquireAsync(TimeSpan.Zero, Cancellation);
+        await using IDistributedSynchronizationHandle second = await Second.AcquireSemaphoreAsync("a", 2, TimeSpan.Zero, Cancellation);
 
-        Assert.Null(await semaphore.TryAcquireAsync(default, Token));
+        Assert.Null(await semaphore.TryAcquireAsync(default, Cancellation));
         Assert.Equal(2, semaphore.MaxCount);
         Assert.Throws<ArgumentOutOfRangeException>(() => First.CreateSemaphore("a", 0));
     }
@@ -242,13 +240,13 @@ public abstract class ProviderContract<TProvider>
     [Fact]
     public async Task The_librarys_composite_locks_acquire_all_or_none()
     {
-        using (First.AcquireAllLocks(["b", "c"], null, Token))
+        using (First.AcquireAllLocks(["b", "c"], null, Cancellation))
         {
-            Assert.Null(await Second.TryAcquireAllLocksAsync(["a", "b"], default, Token));
-            await First.AcquireLock("a", TimeSpan.Zero, Token).DisposeAsync();
+            Assert.Null(await Second.TryAcquireAllLocksAsync(["a", "b"], default, Cancellation));
+            await First.AcquireLock("a", TimeSpan.Zero, Cancellation).DisposeAsync();
         }
 
-        await using IDistributedSynchronizationHandle all = await Second.AcquireAllLocksAsync(["a", "b", "c"], TimeSpan.Zero, Token);
+        await using IDistributedSynchronizationHandle all = await Second.AcquireAllLocksAsync(["a", "b", "c"], TimeSpan.Zero, Cancellation);
     }
 
     /// <summary>Makes the server drop everything that <see cref="First"/> holds.</summary>

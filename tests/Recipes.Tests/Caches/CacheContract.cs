@@ -100,7 +100,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
 
         await _two.CreateAsync(Root);
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(cache.Current.Znodes.Count == 1), "the cache follows");
+        await RecipeWorld.UntilAsync(() => cache.Current.Znodes.Count == 1, "the cache follows");
         await cache.FirstAsync(static view => view.Znodes.Count == 1).Timeout(Hang.Limit).ToTask();
         blocked.Release(100);
     }

@@ -117,10 +117,10 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         await _client.SetAsync(Root, System.Text.Encoding.UTF8.GetBytes(hostile));
 
         var provider = (CoordinationConfigurationProvider)root.Providers.Single();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(provider.IsStale || root["a"] != "1"), "the invalid document is read");
+        await RecipeWorld.UntilAsync(() => provider.IsStale || root["a"] != "1", "the invalid document is read");
         Assert.Equal((true, "1"), (provider.IsStale, root["a"]));
         await _client.SetAsync(Root, "{\"a\":\"2\"}"u8.ToArray());
-        await RecipeWorld.UntilAsync(() => Task.FromResult(root["a"] == "2"), "the good document is read");
+        await RecipeWorld.UntilAsync(() => root["a"] == "2", "the good document is read");
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         await UntilAsync(root, static r => r["Prices:Vat"] == "no number");
         await WriteAsync("Prices/Vat", "20");
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(Last() == 20), "the new value is observed");
+        await RecipeWorld.UntilAsync(() => Last() == 20, "the new value is observed");
         Assert.Equal([19, 20], seen);
 
         int Last()
@@ -292,7 +292,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     }
 
     private static Task UntilAsync(IConfigurationRoot root, Func<IConfiguration, bool> condition) =>
-        RecipeWorld.UntilAsync(() => Task.FromResult(condition(root)), "the configuration has the new values");
+        RecipeWorld.UntilAsync(() => condition(root), "the configuration has the new values");
 
     private async Task WriteAsync(string key, string value)
     {

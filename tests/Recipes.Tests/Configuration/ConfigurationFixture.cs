@@ -32,7 +32,7 @@ public abstract class ConfigurationFixture : IAsyncLifetime
     }
 
     protected static Task UntilAsync(Func<bool> condition, string what) =>
-        RecipeWorld.UntilAsync(() => Task.FromResult(condition()), what);
+        RecipeWorld.UntilAsync(condition, what);
 
     /// <summary>Lists every key, including those whose value is null.</summary>
     protected static string[] Dump(IConfiguration configuration) =>

@@ -159,7 +159,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
         Assert.EndsWith("... and 10 more", text, StringComparison.Ordinal);
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(() => Task.FromResult(condition()), "the configuration has followed");
+    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(condition, "the configuration has followed");
 
     private async Task WriteAsync(string path, string value)
     {

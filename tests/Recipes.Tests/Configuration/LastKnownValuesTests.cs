@@ -116,7 +116,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         await Assert.ThrowsAsync<InvalidOperationException>(() => BuildAsync());
     }
 
-    private static Task UntilAsync(Func<bool> condition, string what) => RecipeWorld.UntilAsync(() => Task.FromResult(condition()), what);
+    private static Task UntilAsync(Func<bool> condition, string what) => RecipeWorld.UntilAsync(condition, what);
 
     private Task<string> ReadFileAsync() => File.ReadAllTextAsync(FallbackFile, TestContext.Current.CancellationToken);
 

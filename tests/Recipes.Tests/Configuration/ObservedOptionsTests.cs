@@ -61,7 +61,7 @@ public sealed class ObservedOptionsTests : IDisposable
 
         Change("amqp://one");
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(log.Collector.Count > 0), "it is logged");
+        await RecipeWorld.UntilAsync(() => log.Collector.Count > 0, "it is logged");
         Assert.Equal((LogLevel.Error, error), (log.LatestRecord.Level, log.LatestRecord.Exception));
     }
 

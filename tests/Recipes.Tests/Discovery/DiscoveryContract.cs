@@ -133,7 +133,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         await using IServiceRegistration off = _one.RegisterService(One with { Id = "off", Enabled = false });
 
         await first.WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(picker.Pick()?.Id != picker.Pick()?.Id), "both instances are known");
+        await RecipeWorld.UntilAsync(() => picker.Pick()?.Id != picker.Pick()?.Id, "both instances are known");
 
         string[] picks = [.. Enumerable.Range(0, 4).Select(_ => picker.Pick()!.Id)];
         Assert.Equal(picks[0], picks[2]);

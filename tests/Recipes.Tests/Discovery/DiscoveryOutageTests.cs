@@ -16,8 +16,6 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     private FaultProxy _proxy = null!;
     private CoordinationClient? _client;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _server = await Frozen.StartServerAsync();
@@ -166,7 +164,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         Assert.Equal(instancesPicked, Enumerable.Range(0, 4).Select(_ => picker.Pick()).Distinct().Count());
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(() => Task.FromResult(condition()), "the state changes");
+    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(condition, "the state changes");
 
     private async Task<HttpRequestException> FailAsync(ServiceRouter router, bool advancesTime)
     {

@@ -23,8 +23,6 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
 
     private HttpClient Http => _services.GetRequiredService<IHttpClientFactory>().CreateClient("shop");
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _server = await Frozen.StartServerAsync();
@@ -207,7 +205,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     {
         Task request = GetAsync("https+http://nobody");
         var directory = (NotedDirectory)_services.GetRequiredService<IServiceDirectory>();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(directory.HasDelivered), "the empty list is known");
+        await RecipeWorld.UntilAsync(() => directory.HasDelivered, "the empty list is known");
 
         await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
 

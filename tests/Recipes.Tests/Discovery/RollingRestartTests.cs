@@ -29,8 +29,6 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     private EmbeddedServer _server = null!;
     private ServiceProvider _caller = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         _server = await Frozen.StartServerAsync();
@@ -99,7 +97,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     private async Task ForgottenAsync(int port)
     {
         var directory = (NotedDirectory)_caller.GetRequiredService<IServiceDirectory>();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(!directory.Lists(port)), $"{port} is not listed any more");
+        await RecipeWorld.UntilAsync(() => !directory.Lists(port), $"{port} is not listed any more");
 
         // Waits for two calls per caller: the one in flight, and one more in case a connection was still being opened for it.
         int[] last = [.. _turns.Select(static turn => turn + 2)];

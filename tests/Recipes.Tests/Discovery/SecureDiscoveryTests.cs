@@ -14,8 +14,6 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Calls TLS instances by their service name.</summary>
 public sealed class SecureDiscoveryTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_certificate_has_to_name_the_instances_address_and_not_the_service()
     {

@@ -15,8 +15,6 @@ internal sealed class EnsembleWorld(ITestOutputHelper output) : RecipeWorld
 
     public EmbeddedEnsemble Ensemble => _ensemble ?? throw new InvalidOperationException("Nobody has connected yet.");
 
-    public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async Task StartAsync()
     {
         LinuxOnly.Require();

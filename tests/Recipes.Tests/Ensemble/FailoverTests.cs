@@ -13,8 +13,6 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 
     private readonly EnsembleWorld _world = new(output);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync() => await _world.StartAsync();
 
     public ValueTask DisposeAsync() => _world.DisposeAsync();

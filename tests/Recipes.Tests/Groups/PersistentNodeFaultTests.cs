@@ -199,7 +199,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.NotNull(_world.Tree.Find(Path));
         Assert.False(KeptPaths.TryTake(client, Path, this));
         room.SetResult();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(KeptPaths.TryTake(client, Path, this)), "the path is free");
+        await RecipeWorld.UntilAsync(() => KeptPaths.TryTake(client, Path, this), "the path is free");
         Assert.Null(_world.Tree.Find(Path));
     }
 

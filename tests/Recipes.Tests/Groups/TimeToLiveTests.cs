@@ -85,7 +85,7 @@ public sealed class TimeToLiveTests
         Znode znode = world.Tree.Find(Path)!;
         Assert.Equal((4, 0), (znode.Stat.Version, znode.Data.Length));
         world.Tree.Delete(Path);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(world.Tree.Find(Path) is not null), "somebody makes it again");
+        await RecipeWorld.UntilAsync(() => world.Tree.Find(Path) is not null, "somebody makes it again");
     }
 
     [Fact]

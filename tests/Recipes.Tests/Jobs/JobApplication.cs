@@ -40,7 +40,6 @@ internal sealed class JobApplication : IAsyncDisposable
         ScheduledJobStatus? job = null;
         await Eventually.HoldsAsync(
             async () => (job = await new ScheduledJobManager(client).GetAsync(Name)) is not null && condition(job),
-            Hang.Limit,
             () => $"{job} {string.Join('\n', job?.Runs ?? [])}");
         return job!;
     }
@@ -84,7 +83,7 @@ internal sealed class JobApplication : IAsyncDisposable
     }
 
     public Task UntilLoggedAsync(string text) =>
-        Eventually.HoldsAsync(() => Log.Text().Contains(text, StringComparison.Ordinal), Hang.Limit, Log.Text);
+        Eventually.HoldsAsync(() => Log.Text().Contains(text, StringComparison.Ordinal), Log.Text);
 
     public async ValueTask DisposeAsync()
     {

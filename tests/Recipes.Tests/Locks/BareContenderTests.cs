@@ -89,7 +89,7 @@ public sealed class BareContenderTests
         Assert.NotEqual(0, client.Holds);
         client.Before = null;
         await RecipeWorld.UntilChildrenAsync(client, Path, 0);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(client.Holds == 0), "nothing needs the session any more");
+        await RecipeWorld.UntilAsync(() => client.Holds == 0, "nothing needs the session any more");
     }
 
     /// <summary>Waiters retry repeatedly during an outage. A search for each attempt would flood the servers when they return.</summary>
@@ -127,6 +127,6 @@ public sealed class BareContenderTests
             async () => await client.CreateLock(Path, Options).AcquireAsync(cancellationToken: cancel.Token));
 
         await RecipeWorld.UntilChildrenAsync(client, Path, 0);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(client.Holds == 0), "nothing needs the session any more");
+        await RecipeWorld.UntilAsync(() => client.Holds == 0, "nothing needs the session any more");
     }
 }

@@ -45,7 +45,7 @@ public sealed class CrowdTests
 
             // Only every other fault waits for recovery, so the rest can hit a recovery in progress.
             if (fault % 2 == 0)
-                await RecipeWorld.UntilAsync(() => Task.FromResult(Volatile.Read(ref _holds) >= holds + 2), "the lock is acquired again");
+                await RecipeWorld.UntilAsync(() => Volatile.Read(ref _holds) >= holds + 2, "the lock is acquired again");
             if (_sessionsEnd && random.Next(2) == 0)
                 await server.ExpireSessionAsync(clients[random.Next(Clients)].Session.Id, cancellation);
             else

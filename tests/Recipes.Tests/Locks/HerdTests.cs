@@ -15,8 +15,6 @@ public sealed class HerdTests(ITestOutputHelper output)
 
     private readonly ConcurrentQueue<(int Connection, string Path)> _events = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Each_release_wakes_exactly_one_waiter()
     {
@@ -39,8 +37,7 @@ public sealed class HerdTests(ITestOutputHelper output)
             Task[] all = [.. clients.Select((client, i) => AcquireAsync(client, i + 1))];
 
             // Each client has one watch: the holder on its own znode, and each waiter on its predecessor.
-            await Eventually.HoldsAsync(
-                async () => await CountWatchesAsync(port) >= Contenders, Hang.Limit, () => "not everybody waits", Cancellation);
+            await Eventually.HoldsAsync(async () => await CountWatchesAsync(port) >= Contenders, () => "not everybody waits");
             _events.Clear();
             Assert.True(await news.WaitAsync(Hang.Limit, Cancellation));
             for (int left = Contenders - 1; left >= 0; left--)

@@ -28,7 +28,7 @@ public sealed class LockCostTests
 
         log.Proxy.BlackHole(FrameDirection.ToClient);
         Task<IDistributedLockHandle> acquiring = log.Client.CreateLock(path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilAsync(() => Task.FromResult(log.Requests.Contains(OpCode.GetChildren2)), "the requests are sent");
+        await RecipeWorld.UntilAsync(() => log.Requests.Contains(OpCode.GetChildren2), "the requests are sent");
         OpCode[] withoutResponse = [.. log.Requests];
         log.Proxy.Heal();
         await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);

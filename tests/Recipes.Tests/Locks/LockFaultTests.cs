@@ -200,7 +200,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
         await RecipeWorld.UntilChildrenAsync(holder, Path, 2);
         IReadOnlyList<string> before = _world.Tree.Children(Path);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(failures > 2), "the wait was tried again");
+        await RecipeWorld.UntilAsync(() => failures > 2, "the wait was tried again");
 
         Assert.Equal(before, _world.Tree.Children(Path));
         await held.DisposeAsync();

@@ -102,7 +102,7 @@ public sealed class LockHandoverTests
 
     private static async Task UntilWatchingAsync(RequestLog log)
     {
-        await RecipeWorld.UntilAsync(() => Task.FromResult(!log.Watches.IsEmpty), "the waiter sets its watch");
+        await RecipeWorld.UntilAsync(() => !log.Watches.IsEmpty, "the waiter sets its watch");
 
         // Requests are answered in order, so the watch is set when this returns.
         await log.Client.ExistsAsync(Path);

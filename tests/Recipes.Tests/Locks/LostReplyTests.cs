@@ -64,6 +64,6 @@ public sealed class LostReplyTests
         Assert.Equal(1, client.PendingGuaranteedDeletes);
         proxy.Heal();
         await RecipeWorld.UntilChildrenAsync(observer, Path, 1);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(client.PendingGuaranteedDeletes == 0), "the search is over");
+        await RecipeWorld.UntilAsync(() => client.PendingGuaranteedDeletes == 0, "the search is over");
     }
 }

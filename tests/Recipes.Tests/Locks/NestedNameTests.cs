@@ -87,7 +87,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         foreach (string name in (string[])["orders", "orders", "mixed", "mixed"])
             await (await locks.CreateLock(name).AcquireAsync()).DisposeAsync();
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(_log.Problems().Length > 0), "the kazoo contender is logged");
+        await RecipeWorld.UntilAsync(() => _log.Problems().Length > 0, "the kazoo contender is logged");
         Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Problems()), StringComparison.Ordinal);
     }
 

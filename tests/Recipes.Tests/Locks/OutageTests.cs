@@ -116,7 +116,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit));
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(_world.Tree.Ephemerals().Count == 0 && client.Holds == 0), "nothing is left");
+        await RecipeWorld.UntilAsync(() => _world.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
     }
 
     [Fact]

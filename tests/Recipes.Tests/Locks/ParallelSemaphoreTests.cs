@@ -131,5 +131,5 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     private Task UntilPausedAsync(int count) =>
-        RecipeWorld.UntilAsync(() => Task.FromResult(Volatile.Read(ref _paused) == count), $"{count} leases are being created");
+        RecipeWorld.UntilAsync(() => Volatile.Read(ref _paused) == count, $"{count} leases are being created");
 }

@@ -100,7 +100,7 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
         }, end);
 
     private Task UntilAsync(Func<string[], bool> owners, string what) =>
-        RecipeWorld.UntilAsync(() => Task.FromResult(owners([.. _owners.Values])), what);
+        RecipeWorld.UntilAsync(() => owners([.. _owners.Values]), what);
 }
 
 public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWorld())

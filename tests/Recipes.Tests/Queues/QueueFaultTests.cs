@@ -234,7 +234,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     }
 
     private Task NothingNeedsTheSessionAsync() =>
-        RecipeWorld.UntilAsync(() => Task.FromResult(_client.Holds == 0), "nothing needs the session any more");
+        RecipeWorld.UntilAsync(() => _client.Holds == 0, "nothing needs the session any more");
 
     private static void LoseReplyOnce(FakeClient client, Action? then = null) => client.After = (name, _, _) =>
     {

@@ -112,7 +112,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         Assert.Equal("b", (await waiting.WaitAsync(Hang.Limit)).Id);
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(() => Task.FromResult(condition()), "the change is seen");
+    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(condition, "the change is seen");
 
     private bool Advance()
     {

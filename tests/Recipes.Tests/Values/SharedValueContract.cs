@@ -75,7 +75,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
         await RecipeWorld.UntilAsync(
             () => Task.FromResult(theirs.Current.Value == "three" && ours.Current.Value == "three"), "both know it");
         await _one.DeleteAsync(Path);
-        await RecipeWorld.UntilAsync(() => Task.FromResult(theirs.Current is { Value: "seed", IsWritten: false }), "the seed is back");
+        await RecipeWorld.UntilAsync(() => theirs.Current is { Value: "seed", IsWritten: false }, "the seed is back");
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
         await _two.SetAsync(Path, """{"Amount":5}"""u8.ToArray());
 
         await good;
-        await RecipeWorld.UntilAsync(() => Task.FromResult(stock.Current.Value.Amount == 5), "the good value is known");
+        await RecipeWorld.UntilAsync(() => stock.Current.Value.Amount == 5, "the good value is known");
     }
 
     [Fact]

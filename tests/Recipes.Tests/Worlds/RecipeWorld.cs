@@ -16,7 +16,10 @@ public abstract class RecipeWorld : IAsyncDisposable
 
     /// <summary>Polls until a condition holds. <paramref name="what"/> describes the condition in the failure message.</summary>
     public static Task UntilAsync(Func<Task<bool>> condition, string what) =>
-        Eventually.HoldsAsync(condition, Hang.Limit, () => $"it never came to this: {what}.");
+        Eventually.HoldsAsync(condition, () => $"expected that {what}.");
+
+    /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, string)"/>
+    public static Task UntilAsync(Func<bool> condition, string what) => UntilAsync(() => Task.FromResult(condition()), what);
 
     /// <summary>Waits until a token is cancelled.</summary>
     public static async Task UntilCancelledAsync(CancellationToken token)

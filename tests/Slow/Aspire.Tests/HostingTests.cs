@@ -17,8 +17,6 @@ namespace Coordination.Aspire.Tests;
 /// <summary>The resource of <c>AddCoordination</c> in a real AppHost.</summary>
 public sealed class HostingTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Server_becomes_healthy_logs_restarts_and_removes_its_temporary_directory()
     {

@@ -29,8 +29,6 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     private int _calls;
     private volatile bool _isRestarting;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Calls_are_traced_and_none_fails_during_a_rolling_restart()
     {

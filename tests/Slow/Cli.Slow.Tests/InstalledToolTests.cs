@@ -18,8 +18,6 @@ public sealed class InstalledToolTests
     // A busy machine must not cause an election.
     private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024"];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_installed_tool_runs_a_secure_ensemble_and_undoes_a_delete_under_load()
     {
@@ -42,7 +40,7 @@ public sealed class InstalledToolTests
         tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
         await Eventually.HoldsAsync(
             async () => (await tool.RunAsync("status")).ExitCode == ExitCodes.Success,
-            Hang.Limit, () => string.Join('\n', members.Select(static member => member.Output + member.Error)), Cancellation);
+            () => string.Join('\n', members.Select(static member => member.Output + member.Error)));
         tool.Variables["COORDINATION_CONNECT_TIMEOUT"] = "1m";
     }
 
@@ -85,7 +83,7 @@ public sealed class InstalledToolTests
         second.CloseInput();
         await Eventually.HoldsAsync(
             async () => (await tool.SucceedAsync("ls", "/locks/migrations")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length == 2,
-            Hang.Limit, () => second.Error, Cancellation);
+            () => second.Error);
 
         first.CloseInput();
         await Task.WhenAll(first.WaitForExitAsync(Cancellation), second.WaitForExitAsync(Cancellation)).WaitAsync(Hang.Limit, Cancellation);
@@ -112,8 +110,7 @@ public sealed class InstalledToolTests
         })));
         try
         {
-            await Eventually.HoldsAsync(
-                () => !orders.IsEmpty && DateTimeOffset.UtcNow > complete.AddSeconds(1.1), Hang.Limit, static () => "no load", Cancellation);
+            await Eventually.HoldsAsync(() => !orders.IsEmpty && DateTimeOffset.UtcNow > complete.AddSeconds(1.1), static () => "no load");
             DateTimeOffset mistake = DateTimeOffset.UtcNow;
             await tool.SucceedAsync("rm", "-r", "/catalog", "--yes");
             Assert.Equal(ExitCodes.NotFound, (await tool.RunAsync("ls", "/catalog")).ExitCode);

@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests;
 
 public sealed partial class AuditLogComparisonTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_same_requests_produce_the_same_audit_entries_as_in_Apache()
     {
@@ -46,7 +44,7 @@ public sealed partial class AuditLogComparisonTests
         await Eventually.HoldsAsync(
             () => Output().Contains("OrExpire\tznode=/a/e0000000001\tresult=success", StringComparison.Ordinal)
                 && Output().Contains("operation=serverStart", StringComparison.Ordinal),
-            Hang.Limit, Output, Cancellation);
+            Output);
 
         // Apache lists a client's identities in no fixed order, and logs its start on another thread than the requests.
         return

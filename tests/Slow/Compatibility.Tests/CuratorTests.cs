@@ -96,7 +96,7 @@ public sealed class CuratorTests
         await java.WriteInputAsync("\n");
 
         await Exclusion.HearAsync(java, "done");
-        await Eventually.HoldsAsync(() => asked.IsCancellationRequested, Hang.Limit, static () => "our holder has heard Curator's request");
+        await Eventually.HoldsAsync(() => asked.IsCancellationRequested, static () => "our holder has heard Curator's request");
     }
 
     private static RunningProcess Curator(PeerServer server, params string[] arguments) => Java(server, "CuratorPeer", arguments);

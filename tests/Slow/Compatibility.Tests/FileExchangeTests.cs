@@ -8,8 +8,6 @@ namespace Coordination.Compatibility.Tests;
 [Trait("Category", "Gate")]
 public sealed class FileExchangeTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <param name="startsWithOwn">Whether the Coordination server fills the directory first.</param>
     /// <param name="snapCount">Transactions between snapshots. A low value tests both logs and snapshots, and a high one tests the log
     /// alone.</param>

@@ -9,8 +9,6 @@ public sealed class InheritedDirectoryTests
 {
     private const int Znodes = 40;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Snappy_snapshot_is_read_through_either_path_to_the_directory()
     {

@@ -35,8 +35,6 @@ public sealed class KerberosNameTests
 
     private static readonly string[] ReplacementParts = ["x", "<", "0", "$0", "$0", "$1", "$1", "$2", "$01", @"\$", @"\\", @"\1", "$", "$$", "$&", "${1}", @"\"];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_rule_gives_Apaches_result_or_is_refused()
     {

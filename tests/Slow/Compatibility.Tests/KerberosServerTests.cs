@@ -9,8 +9,6 @@ public sealed class KerberosServerTests
 {
     private const string Canary = "canary-4711";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -52,5 +52,5 @@ public sealed class LockParentTests
     }
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>
-        Eventually.HoldsAsync(condition, Hang.Limit, static () => "the znodes did not reach the expected state");
+        Eventually.HoldsAsync(condition, static () => "the znodes did not reach the expected state");
 }

@@ -100,7 +100,6 @@ internal sealed class MixedHistory(string root, int seed)
                 there = [.. children.As<GetChildrenResponse>().Children!.OfType<string>().Where(_leftovers.Contains)];
                 return there.Length == 0;
             },
-            Hang.Limit,
             () => $"{there.Length} of {_leftovers.Count} are still there, {there[0]} among them, seed {seed}");
         return _leftovers.Count;
     }

@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests;
 /// </summary>
 public sealed class StockClientTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -11,8 +11,6 @@ public sealed class TlsClientTests : IDisposable
     private readonly TestAuthority _authority = new();
     private readonly int _port = LoopbackPort.Free();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose()
     {
         _authority.Dispose();

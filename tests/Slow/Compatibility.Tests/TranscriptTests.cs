@@ -49,8 +49,6 @@ public sealed class TranscriptTests
         "help", "myid", "verbose", "verbose", "create +e /t/mine", "reinit", "myid", "exists /t/mine",
     ];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Apaches_shell_prints_the_same_for_every_command()
     {

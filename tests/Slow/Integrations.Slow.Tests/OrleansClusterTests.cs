@@ -91,12 +91,11 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
                 failure = await Record.ExceptionAsync(async () => processId = await cluster.GetGrain<ILocationGrain>(grain).GetProcessIdAsync());
                 return failure is null;
             },
-            Hang.Limit,
             () => $"{failure}\n{Logs()}");
         return processId;
     }
 
-    private Task UntilAsync(Func<Task<bool>> condition) => Eventually.HoldsAsync(condition, Hang.Limit, Logs);
+    private Task UntilAsync(Func<Task<bool>> condition) => Eventually.HoldsAsync(condition, Logs);
 
     private string Logs() => string.Join('\n', _silos.Select(static silo => $"Silo {silo.Id}:\n{silo.Output}{silo.Error}"));
 

@@ -29,8 +29,6 @@ public sealed class CutOffServerTests
 
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(60);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(MemberKind.Own, false)]
     [InlineData(MemberKind.Own, true)]

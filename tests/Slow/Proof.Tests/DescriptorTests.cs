@@ -10,8 +10,6 @@ public sealed class DescriptorTests
 {
     private const int Spare = 3;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Without_a_free_descriptor_accepting_pauses_and_existing_clients_are_served()
     {
@@ -29,7 +27,7 @@ public sealed class DescriptorTests
                 crowd.Add(await RawClient.DialAsync(endpoint));
             await Eventually.HoldsAsync(
                 () => server.LogLines().Any(static line => line.Contains("Out of file descriptors", StringComparison.Ordinal)),
-                Hang.Limit, () => server.Describe(), Cancellation);
+                () => server.Describe());
 
             TimeSpan cpu = server.CpuTime();
             await WriteAsync(server, early);

@@ -29,8 +29,6 @@ public sealed class GarbageTests
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Garbage_and_silent_connections_are_closed_without_affecting_other_clients()
     {
@@ -85,8 +83,8 @@ public sealed class GarbageTests
 
         // The process is killed, so its sessions all expire at once instead of being closed.
         await crowd.DisposeAsync();
-        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
-        await Eventually.HoldsAsync(async () => await SessionsAsync(server) <= sessionsBefore, Hang.Limit, server.Describe, Cancellation);
+        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, () => $"{server.Descriptors()} descriptors");
+        await Eventually.HoldsAsync(async () => await SessionsAsync(server) <= sessionsBefore, server.Describe);
         long stormPeak = gauge.TakePeak();
         long after = await SettledMemoryAsync(server, before + SlackBytes);
         ClientFigures figures = await client.StopAsync();
@@ -113,7 +111,7 @@ public sealed class GarbageTests
             $"seed={ProofSeed.Value}", $"max-frame={MaxFrame}");
         CrowdReport[] reports = [.. await ReportsAsync(silent, 1), .. await ReportsAsync(garbage, 4)];
         long peak = gauge.TakePeak();
-        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
+        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, () => $"{server.Descriptors()} descriptors");
         return new GarbageWave(reports, peak, await SettledMemoryAsync(server, before + SlackBytes));
     }
 

@@ -24,8 +24,6 @@ public sealed class LocalDeadlineTests
     /// </summary>
     private static readonly TimeSpan[] Timeouts = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(3)];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_lost_token_fires_before_another_client_acquires()
     {

@@ -26,8 +26,6 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     private int _killedServers;
     private int _outagesInside;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public ValueTask DisposeAsync() => _recorder.DisposeAsync();
@@ -38,7 +36,8 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using var fleet = new WorkerFleet(Options(server) with { Linger = TimeSpan.FromSeconds(2), LingersOneIn = 40 }, _recorder);
         using var machine = new StallGauge();
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) > 0, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(
+            () => _recorder.Count(ProofEventKind.Enter) > 0, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         TimeSpan begun = BootClock.Now;
         int faults = 0;
@@ -57,7 +56,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
         // Liveness: after the faults end, every contender acquires the lock.
         TimeSpan quiet = BootClock.Now;
-        await Eventually.HoldsAsync(() => EverybodyEnteredAfter(quiet, fleet), Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(() => EverybodyEnteredAfter(quiet, fleet), () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         TimeSpan end = BootClock.Now;
         IReadOnlyList<GuardedSection> sections = SectionHistory.Sections(_recorder.Events, end);
@@ -92,12 +91,15 @@ public sealed class MutualExclusionTests : IAsyncLifetime
             IgnoresToken = ignoresToken,
         };
         await using var fleet = new WorkerFleet(options, _recorder);
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) == 1, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(
+            () => _recorder.Count(ProofEventKind.Enter) == 1, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         await server.KillAsync();
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Lost) == 1, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(
+            () => _recorder.Count(ProofEventKind.Lost) == 1, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
         await server.RestartAsync(Cancellation);
-        await Eventually.HoldsAsync(() => _recorder.Count(ProofEventKind.Enter) == 2, Hang.Limit, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}", Cancellation);
+        await Eventually.HoldsAsync(
+            () => _recorder.Count(ProofEventKind.Enter) == 2, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         IReadOnlyList<string> violations = SectionHistory.Violations(SectionHistory.Sections(_recorder.Events, BootClock.Now));
         Assert.Equal(ignoresToken ? 1 : 0, violations.Count);

@@ -19,8 +19,6 @@ public sealed class PauseTests
     private readonly Random _random = new(ProofSeed.Value);
     private readonly List<ProcessPause> _pauses = [];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_resource_that_checks_fencing_tokens_rejects_a_paused_holders_stale_writes()
     {
@@ -94,7 +92,7 @@ public sealed class PauseTests
                 && await holder.PauseAsync(() => StandAsync(inside), () => recorder.Inside == inside, Cancellation) is { } pause)
             {
                 _pauses.Add(pause);
-                await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), Hang.Limit, excuse, Cancellation);
+                await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), excuse);
                 return;
             }
 
@@ -107,7 +105,7 @@ public sealed class PauseTests
 
             // A busy machine can delay the next holder, and without its write there would be nothing to fence.
             if (isLong)
-                await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), Hang.Limit, excuse, Cancellation);
+                await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), excuse);
         }
     }
 }

@@ -18,8 +18,6 @@ public sealed class ScheduledJobTests
     private readonly List<WorkerProcess> _workers = [];
     private ScheduledJobManager _jobs = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public Task A_job_survives_faults_on_Coordinations_servers() => RunAsync(MemberKind.Own);
 
@@ -173,9 +171,7 @@ public sealed class ScheduledJobTests
                     _runs[run.FencingToken] = run;
                 return job is not null && condition(job);
             },
-            Hang.Limit,
-            () => $"{job}\n{string.Join('\n', job?.Runs ?? [])}",
-            Cancellation);
+            () => $"{job}\n{string.Join('\n', job?.Runs ?? [])}");
         return job!;
     }
 }

@@ -13,8 +13,6 @@ public sealed class StormTests
 {
     private const int SessionTimeout = 40_000;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Each_change_reaches_every_watcher_while_another_client_keeps_writing()
     {
@@ -25,7 +23,7 @@ public sealed class StormTests
 
         using RawClient writer = await RawClient.ConnectAsync(Endpoint(server), SessionTimeout);
         await writer.CallAsync(OpCode.Create, new CreateRequest("/storm", [1], Acl.Open, CreateMode.Persistent));
-        await Eventually.HoldsAsync(() => Delivered(crowd).Length >= 1, Hang.Limit, () => crowd.Process.Error, Cancellation);
+        await Eventually.HoldsAsync(() => Delivered(crowd).Length >= 1, () => crowd.Process.Error);
         Summary alone = await WriteAsync(server, TimeSpan.FromSeconds(1), Cancellation);
         using var machine = new StallGauge();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -36,7 +34,7 @@ public sealed class StormTests
             TimeSpan started = BootClock.Now;
             await writer.CallAsync(OpCode.SetData, new SetDataRequest("/storm", [2], -1));
             int number = storm;
-            await Eventually.HoldsAsync(() => Delivered(crowd).Length > number, Hang.Limit, () => crowd.Process.Error, Cancellation);
+            await Eventually.HoldsAsync(() => Delivered(crowd).Length > number, () => crowd.Process.Error);
             deliveries.Add((Delivered(crowd)[storm] - started).TotalMilliseconds);
             await Task.Delay(TimeSpan.FromMilliseconds(500), Cancellation);
         }

@@ -8,29 +8,27 @@ namespace Coordination.Cli.Tests.Backups;
 /// <summary>Backup files, and directories that move between Coordination and Apache ZooKeeper.</summary>
 public sealed class BackupFileTests
 {
-    private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_backup_is_private_and_a_failed_or_damaged_one_changes_nothing()
     {
         await using TestTool tool = new();
-        await using EmbeddedEnsemble server = await EmbeddedEnsemble.StartAsync(1, new EmbeddedEnsembleOptions { Configure = Configure }, Stop);
+        await using EmbeddedEnsemble server = await EmbeddedEnsemble.StartAsync(1, new EmbeddedEnsembleOptions { Configure = Configure }, Cancellation);
         tool.Variables["COORDINATION_ADMIN"] = $"{server[1].Host!.Http!.AdminEndpoint}";
         (await tool.RunAsync("backup", "b")).Expect(ExitCodes.AccessDenied, "needs the superuser");
 
         (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");
         Assert.Equal(4, (await tool.SucceedAsync("backup", "b", "--json")).Json.GetProperty("znodes").GetInt32());
         string path = tool.Directory.Combine("b");
-        byte[] file = await File.ReadAllBytesAsync(path, Stop);
+        byte[] file = await File.ReadAllBytesAsync(path, Cancellation);
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
 
         (await tool.RunAsync("backup", "b")).Expect(ExitCodes.Conflict, "--overwrite");
         (await tool.RunAsync("backup", "b", "--overwrite")).Expect(ExitCodes.Rejected, "admin.rateLimiterIntervalInMS");
         (await tool.RunAsync("restore", "b", "--data-dir", "new", "--to", "5m ago")).Expect(ExitCodes.Usage, "holds only the state at 0x");
-        Assert.Equal(file, await File.ReadAllBytesAsync(path, Stop));
+        Assert.Equal(file, await File.ReadAllBytesAsync(path, Cancellation));
 
-        await File.WriteAllBytesAsync(path, file[..^33], Stop);
+        await File.WriteAllBytesAsync(path, file[..^33], Cancellation);
         (await tool.RunAsync("restore", "b", "--data-dir", "new")).Expect(ExitCodes.DataRefused, "truncated");
         Assert.Equal([path], Directory.GetFileSystemEntries(tool.Directory.Path));
     }
@@ -43,7 +41,7 @@ public sealed class BackupFileTests
         await using TestTool tool = new();
         (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");
         string path = tool.Directory.Combine(name);
-        await File.WriteAllTextAsync(path, "This is not a backup.", Stop);
+        await File.WriteAllTextAsync(path, "This is not a backup.", Cancellation);
 
         await using (EmbeddedEnsemble lost = await StartAsync())
         {
@@ -52,21 +50,21 @@ public sealed class BackupFileTests
         }
 
         // The new ensemble passes the zxid of the good backup.
-        byte[] good = await File.ReadAllBytesAsync(path, Stop);
+        byte[] good = await File.ReadAllBytesAsync(path, Cancellation);
         await using EmbeddedEnsemble fresh = await StartAsync();
         Assert.Equal($"kept-2-{name}", await WriteAndBackUpAsync(fresh, 20, "a different ensemble"));
         Assert.Null(await WriteAndBackUpAsync(fresh, 1, ""));
-        Assert.Equal(good, await File.ReadAllBytesAsync(tool.Directory.Combine($"kept-2-{name}"), Stop));
+        Assert.Equal(good, await File.ReadAllBytesAsync(tool.Directory.Combine($"kept-2-{name}"), Cancellation));
         Assert.Equal(3, Directory.GetFileSystemEntries(tool.Directory.Path).Length);
 
         ValueTask<EmbeddedEnsemble> StartAsync() =>
-            EmbeddedEnsemble.StartAsync(members, new EmbeddedEnsembleOptions { Configure = ConfigureWithoutRateLimit }, Stop);
+            EmbeddedEnsemble.StartAsync(members, new EmbeddedEnsembleOptions { Configure = ConfigureWithoutRateLimit }, Cancellation);
 
         async Task<string?> WriteAndBackUpAsync(EmbeddedEnsemble ensemble, int writes, string warning)
         {
             await using CoordinationClient client = Connect(ensemble[1].ConnectionString);
             for (int i = 0; i < writes; i++)
-                await client.CreateAsync("/item-", default, new CreateOptions { Kind = CreateKind.PersistentSequential }, Stop);
+                await client.CreateAsync("/item-", default, new CreateOptions { Kind = CreateKind.PersistentSequential }, Cancellation);
 
             tool.Variables["COORDINATION_ADMIN"] = $"{ensemble[1].Host!.Http!.AdminEndpoint}";
             CommandResult result = (await tool.RunAsync("backup", name, "--overwrite", "--json")).Expect(ExitCodes.Success, warning);
@@ -81,12 +79,12 @@ public sealed class BackupFileTests
         await using TestTool tool = new();
         string old = Directory.CreateDirectory(tool.Directory.Combine("old")).FullName;
         long point;
-        await using (ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Stop))
+        await using (ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Cancellation))
         {
             await using CoordinationClient client = Connect(apache);
-            await client.BeginTransaction().Create("/a", new byte[] { 1 }).Create("/a/b", new byte[] { 2 }).CommitAsync(Stop);
-            point = (await client.CreateAsync("/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Stop)).Stat.Czxid;
-            await client.DeleteAsync("/a/b", cancellationToken: Stop);
+            await client.BeginTransaction().Create("/a", new byte[] { 1 }).Create("/a/b", new byte[] { 2 }).CommitAsync(Cancellation);
+            point = (await client.CreateAsync("/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Cancellation)).Stat.Czxid;
+            await client.DeleteAsync("/a/b", cancellationToken: Cancellation);
         }
 
         // The second restore follows within the same second.
@@ -99,11 +97,11 @@ public sealed class BackupFileTests
             "restore", Path.Combine(old, $"before-restore-{second}"), "--data-dir", "two", "--above-token", $"{token}", "--json");
         Assert.Equal(second + 100_001, Epoch(above.Expect(ExitCodes.Success, "pass --above-token to the next restore")));
 
-        await using ApacheServer restored = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Stop);
+        await using ApacheServer restored = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Cancellation);
         await using CoordinationClient reader = Connect(restored);
-        Assert.Equal([2], (await reader.TryGetAsync("/a/b", Stop))!.Data.ToArray());
-        Assert.Null(await reader.ExistsAsync("/lock", Stop));
-        Assert.Equal(second, new Zxid((await reader.CreateAsync("/after", cancellationToken: Stop)).Stat.Czxid).Epoch);
+        Assert.Equal([2], (await reader.TryGetAsync("/a/b", Cancellation))!.Data.ToArray());
+        Assert.Null(await reader.ExistsAsync("/lock", Cancellation));
+        Assert.Equal(second, new Zxid((await reader.CreateAsync("/after", cancellationToken: Cancellation)).Stat.Czxid).Epoch);
     }
 
     private static int Epoch(CommandResult result) => result.Json.GetProperty("epoch").GetInt32();

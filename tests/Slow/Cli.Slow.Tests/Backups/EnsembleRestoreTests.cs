@@ -19,15 +19,13 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     private EmbeddedEnsemble _ensemble = null!;
     private TimeSpan _maxSessionTimeout = TimeSpan.FromMinutes(1);
 
-    private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
     private string[] AllDirectories => [.. _ensemble.Members.SelectMany(static member => (string[])["--data-dir", member.DataDirectory]), "--overwrite"];
 
     public async ValueTask InitializeAsync()
     {
         (_tool.Variables["COORDINATION_USER"], _tool.Variables["COORDINATION_PASSWORD"]) = ("super", Password);
         EmbeddedEnsembleOptions options = new() { InitLimit = 150, SyncLimit = 150, LoggerFactory = _log, Configure = Configure };
-        _ensemble = await EmbeddedEnsemble.StartAsync(3, options, Stop);
+        _ensemble = await EmbeddedEnsemble.StartAsync(3, options, Cancellation);
     }
 
     public async ValueTask DisposeAsync()
@@ -41,17 +39,17 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     public async Task A_subtree_is_restored_from_a_member_that_keeps_writing_and_purging()
     {
         await using CoordinationClient client = Connect();
-        await client.CreateAsync("/load", cancellationToken: Stop);
-        await client.CreateAsync("/app/key", new byte[] { 1 }, new CreateOptions { CreateParents = true, PersistentParents = true }, Stop);
-        using CancellationTokenSource loading = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        await client.CreateAsync("/load", cancellationToken: Cancellation);
+        await client.CreateAsync("/app/key", new byte[] { 1 }, new CreateOptions { CreateParents = true, PersistentParents = true }, Cancellation);
+        using CancellationTokenSource loading = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<int[]> load = Task.WhenAll(Enumerable.Range(0, 8).Select(_ => LoadAsync(client, loading.Token)));
 
         // Without time-based retention, these writes would purge the restore point.
         await AfterMoreWritesAsync(client);
         DateTimeOffset before = DateTimeOffset.UtcNow;
         await AfterMoreWritesAsync(client);
-        await client.DeleteAsync("/app/key", cancellationToken: Stop);
-        await client.DeleteAsync("/app", cancellationToken: Stop);
+        await client.DeleteAsync("/app/key", cancellationToken: Cancellation);
+        await client.DeleteAsync("/app", cancellationToken: Cancellation);
         await AfterMoreWritesAsync(client);
 
         string[] connection = ["--server", _ensemble.ConnectionString];
@@ -61,9 +59,9 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
 
         await loading.CancelAsync();
         int written = (await load).Sum();
-        await client.SyncAsync("/", Stop);
-        Assert.Equal([1], (await client.TryGetAsync("/app/key", Stop))!.Data.ToArray());
-        Assert.Equal(written, (await client.TryGetAsync("/load", Stop))!.Stat.Version);
+        await client.SyncAsync("/", Cancellation);
+        Assert.Equal([1], (await client.TryGetAsync("/app/key", Cancellation))!.Data.ToArray());
+        Assert.Equal(written, (await client.TryGetAsync("/load", Cancellation))!.Stat.Version);
     }
 
     [Fact]
@@ -85,13 +83,13 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             await StopAllAsync();
             await _tool.SucceedAsync(["restore", "backup.gz", .. AllDirectories]);
             await StartAsync(1, 2, 3);
-            await Eventually.HoldsAsync(() => Resets() == round, Hang.Limit, static () => "the client did not report the restore", Stop);
-            Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Stop)))!.Data.ToArray());
+            await Eventually.HoldsAsync(() => Resets() == round, static () => "the client did not report the restore");
+            Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Cancellation)))!.Data.ToArray());
             Assert.True(await SetAsync(client, 3) > token);
 
             // Each election takes only milliseconds, so these raise the epoch faster than the clock advances.
             for (int i = 0; round == 1 && i < 6; i++)
-                await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Stop)).Id % 3) + 1, Stop);
+                await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Cancellation)).Id % 3) + 1, Cancellation);
             token = await SetAsync(client, 4);
 
             // A restore on a new machine can derive its epoch only from the clock.
@@ -101,8 +99,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         }
 
         // An ordinary expiry after an election is not reported as a reset.
-        await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Stop)).Id % 3) + 1, Stop);
-        await _ensemble.ExpireSessionAsync(client.Session.Id, Stop);
+        await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Cancellation)).Id % 3) + 1, Cancellation);
+        await _ensemble.ExpireSessionAsync(client.Session.Id, Cancellation);
         await SetAsync(client, 5);
         Assert.False(client.Session.HistoryWasReset);
     }
@@ -125,16 +123,16 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         Assert.Equal(first.GetProperty("identity").GetString(), (await _tool.SucceedAsync([.. second, "--join"])).Json.GetProperty("identity").GetString());
 
         await StartAsync(1, 2);
-        await _ensemble.RestartAsync(3, Stop);
-        await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), Hang.Limit, _log.ToString, Stop);
+        await _ensemble.RestartAsync(3, Cancellation);
+        await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), _log.ToString);
         Assert.Equal(EmbeddedMemberState.Looking, _ensemble[3].State);
 
         // An empty member learns of the hold from the leader, and keeps it as the leader.
-        await _ensemble.StopAsync(3, Stop);
+        await _ensemble.StopAsync(3, Cancellation);
         Directory.Delete(Path.Combine(_ensemble[3].DataDirectory, "version-2"), recursive: true);
         await StartAsync(3);
         await AssertHeldAsync();
-        await _ensemble.TransferLeadershipAsync(3, Stop);
+        await _ensemble.TransferLeadershipAsync(3, Cancellation);
         await AssertHeldAsync();
         await StopAllAsync();
         await StartAsync(1, 2, 3);
@@ -168,16 +166,16 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     private async Task StartAsync(params long[] ids)
     {
         foreach (long id in ids)
-            await _ensemble.RestartAsync(id, Stop);
+            await _ensemble.RestartAsync(id, Cancellation);
         foreach (long id in ids)
-            await _ensemble.WaitForMemberAsync(id, Stop).AsTask().WaitAsync(Hang.Limit, Stop);
+            await _ensemble.WaitForMemberAsync(id, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
     }
 
     private async Task AssertHeldAsync()
     {
         foreach (EmbeddedMember member in _ensemble.Members)
         {
-            await _ensemble.WaitForMemberAsync(member.Id, Stop);
+            await _ensemble.WaitForMemberAsync(member.Id, Cancellation);
             Exception? refusal = await Record.ExceptionAsync(
                 async () => (await RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), 60_000)).Dispose());
             Assert.True(refusal is IOException or SocketException, $"Member {member.Id} did not refuse a session: {refusal}");
@@ -188,20 +186,20 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     {
         int count = 0;
         for (; !end.IsCancellationRequested; count++)
-            await client.SetAsync("/load", new byte[100], cancellationToken: Stop);
+            await client.SetAsync("/load", new byte[100], cancellationToken: Cancellation);
         return count;
     }
 
     private static async Task AfterMoreWritesAsync(CoordinationClient client)
     {
-        int target = (await client.TryGetAsync("/load", Stop))!.Stat.Version + 600;
+        int target = (await client.TryGetAsync("/load", Cancellation))!.Stat.Version + 600;
         await Eventually.HoldsAsync(
-            async () => (await client.TryGetAsync("/load", Stop))!.Stat.Version >= target, Hang.Limit, static () => "the load stalled", Stop);
+            async () => (await client.TryGetAsync("/load", Cancellation))!.Stat.Version >= target, static () => "the load stalled");
     }
 
     /// <returns>The zxid of the write, which a lock would use as its fencing token.</returns>
     private static async Task<long> SetAsync(CoordinationClient client, byte value) =>
-        (await RepeatAsync(() => client.CreateOrSetAsync("/key", new[] { value }, Stop))).Mzxid;
+        (await RepeatAsync(() => client.CreateOrSetAsync("/key", new[] { value }, Cancellation))).Mzxid;
 
     private static async Task<T> RepeatAsync<T>(Func<ValueTask<T>> call)
     {

@@ -15,8 +15,6 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
 {
     private readonly TestTool _tool = new();
 
-    private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
@@ -26,10 +24,10 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     {
         string snapshot = WriteRestoredSnapshot("used", TimeSpan.Zero);
         EmbeddedServerOptions options = new() { DataDirectory = _tool.Directory.Combine("used"), MaxSessionTimeout = TimeSpan.FromSeconds(1) };
-        await using (await EmbeddedServer.StartAsync(options, Stop))
+        await using (await EmbeddedServer.StartAsync(options, Cancellation))
         {
             await Eventually.HoldsAsync(
-                () => Directory.GetFiles(Path.GetDirectoryName(snapshot)!, "log.*").Length > 0, Hang.Limit, static () => "the hold did not end", Stop);
+                () => Directory.GetFiles(Path.GetDirectoryName(snapshot)!, "log.*").Length > 0, static () => "the hold did not end");
         }
 
         (await _tool.RunAsync("restore", snapshot, "--join", "--data-dir", "used", "--overwrite")).Expect(ExitCodes.Conflict, "go backwards");
@@ -76,7 +74,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
         string previous = (await _tool.SucceedAsync(restore)).Json.GetProperty("movedAside")[0].GetString()!;
 
         (await _tool.RunAsync(restore)).Expect(ExitCodes.Usage, previous);
-        await File.WriteAllBytesAsync(Path.Combine(Storage("data").LogFiles, "log.7fffffff00000001"), [], Stop);
+        await File.WriteAllBytesAsync(Path.Combine(Storage("data").LogFiles, "log.7fffffff00000001"), [], Cancellation);
         (await _tool.RunAsync(restore)).Expect(ExitCodes.Usage, previous);
     }
 
@@ -100,10 +98,10 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
             DataDirectory = _tool.Directory.Combine(data),
             Configure = server => server.DataLogDirectory = logs is null ? null : _tool.Directory.Combine(logs),
         };
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(options, Stop);
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(options, Cancellation);
         await using CoordinationClient client = CoordinationClient.Create(
             server.ConnectionString, static client => client.SessionTimeout = client.ConnectTimeout = client.OperationTimeout = Hang.Limit);
-        return (await client.CreateAsync("/key", cancellationToken: Stop)).Stat.Czxid;
+        return (await client.CreateAsync("/key", cancellationToken: Cancellation)).Stat.Czxid;
     }
 
     /// <returns>The snapshot of a restore that took place some time ago.</returns>

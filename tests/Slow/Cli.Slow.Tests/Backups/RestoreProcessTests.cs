@@ -15,15 +15,13 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
     private readonly TestTool _tool = new();
 
-    private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
     public async ValueTask InitializeAsync()
     {
         // The source of every restore. Its short sessions keep the hold short.
-        await using OwnServer server = await OwnServer.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Stop);
+        await using OwnServer server = await OwnServer.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
         await Eventually.HoldsAsync(
             async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
-            Hang.Limit, static () => "the source has no data", Stop);
+            static () => "the source has no data");
     }
 
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
@@ -36,11 +34,11 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         string snapshot = await RestoreAsync(first.DataDirectory);
         await JoinAsync(snapshot, second, third);
         ensemble.StartAll();
-        await ensemble.ServesAsync(Stop);
+        await ensemble.ServesAsync(Cancellation);
 
         // The restored member misses the write, and then the disk of one member that has it is lost.
         await first.KillAsync();
-        await ensemble.ServesAsync(Stop);
+        await ensemble.ServesAsync(Cancellation);
         await CreateAsync(ensemble.ConnectionString, "/acknowledged");
         await Task.WhenAll(second.KillAsync(), third.KillAsync());
         Directory.Delete(Path.Combine(second.DataDirectory, "version-2"), recursive: true);
@@ -48,7 +46,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
         await AssertNoLeaderAsync(first, second);
         third.Start();
-        await ensemble.ServesAsync(Stop);
+        await ensemble.ServesAsync(Cancellation);
         await _tool.SucceedAsync("stat", "/acknowledged", "--server", second.ConnectionString);
     }
 
@@ -62,7 +60,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await AssertNoLeaderAsync(ensemble.Members[1], ensemble.Members[2]);
         ensemble.Members[0].Start();
 
-        Assert.Equal(1, (await ensemble.ServesAsync(Stop)).Id);
+        Assert.Equal(1, (await ensemble.ServesAsync(Cancellation)).Id);
     }
 
     [Fact]
@@ -71,7 +69,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await _tool.SucceedAsync("restore", await RestoreAsync("first"), "--join", "--data-dir", "joined");
 
         InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(
-            async () => await (await OwnServer.StartAsync(Standalone("joined"), Stop)).DisposeAsync());
+            async () => await (await OwnServer.StartAsync(Standalone("joined"), Cancellation)).DisposeAsync());
 
         Assert.Contains("fencing tokens", refusal.Message, StringComparison.Ordinal);
     }
@@ -82,7 +80,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     public async Task The_old_logs_of_a_separate_log_directory_remain_restorable(bool readsConfiguration)
     {
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new() { Kinds = [MemberKind.Own], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Stop);
+            new() { Kinds = [MemberKind.Own], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Cancellation);
         ProgramMember member = ensemble.Members[0];
         await CreateAsync(member.ConnectionString, "/undo");
         Assert.True(await member.StopAsync());
@@ -93,9 +91,9 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         string logs = Path.Combine(member.LogDirectory, Path.GetFileName(previous));
         Assert.Equal(readsConfiguration, Directory.Exists(logs));
         member.Start();
-        await ensemble.ServesAsync(Stop);
+        await ensemble.ServesAsync(Cancellation);
 
-        await using OwnServer other = await OwnServer.StartAsync(cancellationToken: Stop);
+        await using OwnServer other = await OwnServer.StartAsync(cancellationToken: Cancellation);
         await _tool.SucceedAsync("restore", previous, "--log-dir", logs, "--subtree", "/undo", "--server", other.ConnectionString);
         await _tool.SucceedAsync("stat", "/undo", "--server", other.ConnectionString);
     }
@@ -104,14 +102,14 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     public async Task A_restore_over_HTTP_keeps_the_previous_data()
     {
         int port = LoopbackPort.Free();
-        await using OwnServer server = await OwnServer.StartAsync(Standalone("data", Admin(port)), Stop);
+        await using OwnServer server = await OwnServer.StartAsync(Standalone("data", Admin(port)), Cancellation);
         await _tool.SucceedAsync(["backup", "empty.snapshot", .. Superuser(port)]);
         await CreateAsync(server.ConnectionString, "/undo");
 
         using HttpClient http = new();
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"digest super:{Password}");
-        using ByteArrayContent backup = new(await File.ReadAllBytesAsync(_tool.Directory.Combine("empty.snapshot"), Stop));
-        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://127.0.0.1:{port}/commands/restore"), backup, Stop);
+        using ByteArrayContent backup = new(await File.ReadAllBytesAsync(_tool.Directory.Combine("empty.snapshot"), Cancellation));
+        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://127.0.0.1:{port}/commands/restore"), backup, Cancellation);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
 
         string previous = Assert.Single(Directory.GetDirectories(server.DataDirectory, "before-restore-*"));
@@ -127,17 +125,17 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await using ProgramEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "60000000"));
         ProgramMember follower = ensemble.Members[1];
         follower.WriteConfiguration();
-        await File.AppendAllLinesAsync(follower.ConfigurationFile, Admin(port).Select(static setting => $"{setting.Key}={setting.Value}"), Stop);
+        await File.AppendAllLinesAsync(follower.ConfigurationFile, Admin(port).Select(static setting => $"{setting.Key}={setting.Value}"), Cancellation);
         await JoinAsync(await RestoreAsync(ensemble.Members[0].DataDirectory), follower, ensemble.Members[2]);
         ensemble.StartAll();
-        await ensemble.ServesAsync(Stop);
+        await ensemble.ServesAsync(Cancellation);
         using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         string[] servers = ["--server", ensemble.ConnectionString];
 
-        await Eventually.HoldsAsync(async () => await ReadinessAsync(http) is not null, Hang.Limit, ensemble.ToString, Stop);
+        await Eventually.HoldsAsync(async () => await ReadinessAsync(http) is not null, ensemble.ToString);
         Assert.Contains("restore", await ReadinessAsync(http), StringComparison.Ordinal);
-        await follower.Process.WaitForTextAsync("no session opens for up to 16:", Hang.Limit, Stop);
-        Assert.Matches(@"zk_restore_hold_remaining_ms\t(59|60)\d{6}\n", await follower.AskAsync("mntr", Stop));
+        await follower.Process.WaitForTextAsync("no session opens for up to 16:", Hang.Limit, Cancellation);
+        Assert.Matches(@"zk_restore_hold_remaining_ms\t(59|60)\d{6}\n", await follower.AskAsync("mntr", Cancellation));
         (await _tool.RunAsync(["status", .. servers])).Expect(ExitCodes.CheckFailed, "end-hold");
         CommandResult doctor = (await _tool.RunAsync(["doctor", .. servers])).Expect(ExitCodes.CheckFailed);
         Assert.Contains("end-hold", doctor.Output, StringComparison.Ordinal);
@@ -146,11 +144,11 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         (await _tool.RunAsync("end-hold", "--yes", "--admin", $"127.0.0.1:{port}")).Expect(ExitCodes.AccessDenied);
         (await _tool.RunAsync(["end-hold", .. Superuser(port)])).Expect(ExitCodes.Declined);
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"digest super:{Password}");
-        using HttpResponseMessage unconfirmed = await http.PostAsync(new Uri("commands/end_restore_hold", UriKind.Relative), null, Stop);
+        using HttpResponseMessage unconfirmed = await http.PostAsync(new Uri("commands/end_restore_hold", UriKind.Relative), null, Cancellation);
         Assert.Equal(HttpStatusCode.BadRequest, unconfirmed.StatusCode);
 
         Assert.True((await _tool.SucceedAsync(["end-hold", "--yes", "--json", .. Superuser(port)])).Json.GetProperty("ended").GetBoolean());
-        await Eventually.HoldsAsync(async () => await ReadinessAsync(http) == "OK\n", Hang.Limit, ensemble.ToString, Stop);
+        await Eventually.HoldsAsync(async () => await ReadinessAsync(http) == "OK\n", ensemble.ToString);
         await _tool.SucceedAsync(["stat", "/key", .. servers]);
     }
 
@@ -188,8 +186,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     {
         try
         {
-            using HttpResponseMessage response = await http.GetAsync(new Uri("health/ready", UriKind.Relative), Stop);
-            return await response.Content.ReadAsStringAsync(Stop);
+            using HttpResponseMessage response = await http.GetAsync(new Uri("health/ready", UriKind.Relative), Cancellation);
+            return await response.Content.ReadAsStringAsync(Cancellation);
         }
         catch (HttpRequestException)
         {
@@ -203,10 +201,10 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         other.Start();
         joined.Start();
         await Eventually.HoldsAsync(
-            async () => await joined.ModeAsync(Stop) is not null || (joined.Process.Output + joined.Process.Error).Contains(Waits, StringComparison.Ordinal),
-            Hang.Limit, joined.ToString, Stop);
-        Assert.Null(await joined.ModeAsync(Stop));
-        Assert.Null(await other.ModeAsync(Stop));
+            async () => await joined.ModeAsync(Cancellation) is not null || (joined.Process.Output + joined.Process.Error).Contains(Waits, StringComparison.Ordinal),
+            joined.ToString);
+        Assert.Null(await joined.ModeAsync(Cancellation));
+        Assert.Null(await other.ModeAsync(Cancellation));
     }
 
     private static async Task CreateAsync(string servers, string path)
@@ -214,8 +212,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await using CoordinationClient client = CoordinationClient.Create(
             servers, static options => options.SessionTimeout = options.OperationTimeout = Hang.Limit);
         await Eventually.HoldsAsync(
-            async () => await Record.ExceptionAsync(async () => await client.CreateOrSetAsync(path, new byte[1], Stop)) is null,
-            Hang.Limit, () => $"{path} was not written", Stop);
+            async () => await Record.ExceptionAsync(async () => await client.CreateOrSetAsync(path, new byte[1], Cancellation)) is null,
+            () => $"{path} was not written");
     }
 
     private string[] Superuser(int port)

@@ -9,8 +9,6 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     private readonly TestTool _tool = new();
     private ServerProcess? _server;
 
-    private static CancellationToken Stop => TestContext.Current.CancellationToken;
-
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
@@ -29,20 +27,20 @@ public sealed class SequenceCounterTests : IAsyncLifetime
         await using CoordinationClient client = CoordinationClient.Create(
             _server!.ConnectionString, static options => options.SessionTimeout = options.OperationTimeout = Hang.Limit);
         await _tool.SucceedAsync("create", "-p", "/shop/queue/at-1700000000");
-        await client.DeleteAsync("/shop/queue/at-1700000000", cancellationToken: Stop);
+        await client.DeleteAsync("/shop/queue/at-1700000000", cancellationToken: Cancellation);
         for (int i = 1; i <= 10; i++)
             await AddAsync("/shop/queue");
         for (int i = 1; i <= 3; i++)
-            await client.DeleteAsync($"/shop/queue/item-{i:D10}", cancellationToken: Stop);
+            await client.DeleteAsync($"/shop/queue/item-{i:D10}", cancellationToken: Cancellation);
 
         // This name only looks sequential: the counter never reached it.
-        long point = (await client.CreateAsync("/shop/queue/order-0099999999", cancellationToken: Stop)).Stat.Czxid;
+        long point = (await client.CreateAsync("/shop/queue/order-0099999999", cancellationToken: Cancellation)).Stat.Czxid;
         await _tool.SucceedAsync("rm", "-ry", "/shop/queue");
         string[] restore = ["restore", _server.DataDirectory, "--to", $"{point}", "--server", $"{_server.ConnectionString}/shop", "--subtree"];
 
         await _tool.SucceedAsync([.. restore, "/queue"]);
         await _tool.SucceedAsync([.. restore, "/queue"]);
-        Assert.Equal(8, (await client.GetChildrenAsync("/shop/queue", Stop)).Names.Count);
+        Assert.Equal(8, (await client.GetChildrenAsync("/shop/queue", Cancellation)).Names.Count);
         Assert.Equal("/shop/queue/item-0000000011", await AddAsync("/shop/queue"));
 
         // One item returns to a queue that the application has created again.
@@ -88,7 +86,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
 
     private async Task StartAsync(bool isApache)
     {
-        _server = isApache ? await ApacheServer.StartAsync(cancellationToken: Stop) : await OwnServer.StartAsync(cancellationToken: Stop);
+        _server = isApache ? await ApacheServer.StartAsync(cancellationToken: Cancellation) : await OwnServer.StartAsync(cancellationToken: Cancellation);
         _tool.Variables["COORDINATION_SERVER"] = _server.ConnectionString;
     }
 

@@ -11,8 +11,6 @@ public sealed class DiagnosisTests : IAsyncDisposable
 {
     private readonly TestTool _tool = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Theory]
@@ -155,7 +153,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
         text => Array.TrueForAll(parts, part => text.Contains(part, StringComparison.Ordinal));
 
     private static Task LoggedAsync(ProgramMember member, string text) =>
-        Eventually.HoldsAsync(() => member.ToString().Contains(text, StringComparison.Ordinal), Hang.Limit, member.ToString, Cancellation);
+        Eventually.HoldsAsync(() => member.ToString().Contains(text, StringComparison.Ordinal), member.ToString);
 
     /// <summary>Runs <c>doctor</c>, and returns each message with its advice under its check and severity.</summary>
     private async Task<ILookup<string, string>> FindingsAsync(string servers)

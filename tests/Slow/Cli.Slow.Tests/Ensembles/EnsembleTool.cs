@@ -16,7 +16,7 @@ internal static class EnsembleTool
                 && last.Json.GetProperty("servers").EnumerateArray().Count(static server =>
                     server.GetProperty("lag").ValueKind == JsonValueKind.Number
                         && server.GetProperty("id").ValueKind == JsonValueKind.Number) == count,
-            Hang.Limit, () => $"{last?.Error}\n{last?.Output}", TestContext.Current.CancellationToken);
+            () => $"{last?.Error}\n{last?.Output}");
         return last!.Json;
     }
 
@@ -27,7 +27,7 @@ internal static class EnsembleTool
         await Eventually.HoldsAsync(
             async () => !(last = await tool.RunAsync(["transfer", .. arguments]))
                 .Error.Contains("did not respond within", StringComparison.Ordinal),
-            Hang.Limit, () => last!.Error, TestContext.Current.CancellationToken);
+            () => last!.Error);
         return last!;
     }
 }

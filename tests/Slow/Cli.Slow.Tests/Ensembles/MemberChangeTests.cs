@@ -6,8 +6,6 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 /// <summary><c>members</c> refuses changes that leave too few running voters.</summary>
 public sealed class MemberChangeTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(MemberKind.Own, "mntr")]
     [InlineData(MemberKind.Apache, "srvr")]
@@ -61,7 +59,6 @@ public sealed class MemberChangeTests
         await other.KillAsync();
         CommandResult? last = null;
         await Eventually.HoldsAsync(
-            async () => (last = await tool.RunAsync("members", "remove", $"{other.Id}")).ExitCode == ExitCodes.Success,
-            Hang.Limit, () => last!.Error, Cancellation);
+            async () => (last = await tool.RunAsync("members", "remove", $"{other.Id}")).ExitCode == ExitCodes.Success, () => last!.Error);
     }
 }

@@ -12,8 +12,6 @@ public sealed class SecureEnsembleTests
     // A busy machine must not cause an election.
     private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_administrator_operates_the_ensemble_and_other_clients_cannot()
     {
@@ -40,7 +38,7 @@ public sealed class SecureEnsembleTests
         await members[1].InterruptAsync();
         await Eventually.HoldsAsync(
             async () => (await tool.RunAsync("status", "--connect-timeout", "2s")).ExitCode == ExitCodes.CheckFailed,
-            Hang.Limit, static () => "status still reports a quorum", Cancellation);
+            static () => "status still reports a quorum");
 
         // The reconfigurations have rewritten zoo.cfg.
         tool.Start(["serve", "ensemble/member-1/zoo.cfg", .. Steady]);

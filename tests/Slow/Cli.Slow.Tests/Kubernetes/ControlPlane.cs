@@ -113,7 +113,7 @@ public sealed class ControlPlane : IAsyncDisposable
             $"--tls-cert-file={keys}", $"--tls-private-key-file={keys}", $"--token-auth-file={tokens}", "--authorization-mode=RBAC",
             $"--service-account-key-file={keys}", $"--service-account-signing-key-file={keys}", "--service-account-issuer=test",
             "--disable-admission-plugins=ServiceAccount", "--enable-priority-and-fairness=false");
-        await Eventually.HoldsAsync(IsReadyAsync, Hang.Limit, () => string.Join('\n', _processes.Select(static process => process.Error)));
+        await Eventually.HoldsAsync(IsReadyAsync, () => string.Join('\n', _processes.Select(static process => process.Error)));
         Start(
             "kube-controller-manager", $"--kubeconfig={Kubeconfig}", "--secure-port=0", "--leader-elect=false",
             "--controllers=statefulset,job,garbagecollector,pvc-protection");

@@ -176,5 +176,5 @@ internal sealed class Installation : IAsyncDisposable
             await (Kubelet.Running.IsCompleted ? Kubelet.Running : Workload.Failure ?? Task.CompletedTask);
             return await condition();
         },
-        Hang.Limit, () => goal, TestContext.Current.CancellationToken);
+        () => goal);
 }

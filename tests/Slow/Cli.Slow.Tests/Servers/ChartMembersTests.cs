@@ -10,8 +10,6 @@ public sealed class ChartMembersTests : IAsyncDisposable
 {
     private readonly ChartPods _pods = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(1, 3)]
     [InlineData(3, 7)]
@@ -136,8 +134,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
         foreach (int id in (int[])[2, 3])
         {
             await _pods.LogsAsync(id, "its voter 1 serves another ensemble");
-            await Eventually.HoldsAsync(
-                async () => !await _pods.IsReadyAsync(id), Hang.Limit, () => $"pod {id} is still ready", Cancellation);
+            await Eventually.HoldsAsync(async () => !await _pods.IsReadyAsync(id), () => $"pod {id} is still ready");
         }
 
         await AssertServesAsync(1, voters: 1);

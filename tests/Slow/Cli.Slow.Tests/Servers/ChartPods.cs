@@ -42,8 +42,6 @@ internal sealed class ChartPods : IAsyncDisposable
     /// <summary>The server of the pods that start from now on.</summary>
     public IReadOnlyList<string> Image { get; set; } = ServerProgram.Command;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public async Task RenderAsync(params string[] values) =>
         Configuration = HelmChart.ConfigurationIn(await HelmChart.RenderAsync(Tool.Directory, values));
 
@@ -106,8 +104,7 @@ internal sealed class ChartPods : IAsyncDisposable
         foreach (int pod in pods)
         {
             await Eventually.HoldsAsync(
-                () => IsReadyAsync(pod), Hang.Limit,
-                () => $"pod {pod}\n{string.Join('\n', _running.Values.Select(static server => server.Output))}", Cancellation);
+                () => IsReadyAsync(pod), () => $"pod {pod}\n{string.Join('\n', _running.Values.Select(static server => server.Output))}");
         }
     }
 

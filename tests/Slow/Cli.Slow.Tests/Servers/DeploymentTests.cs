@@ -26,8 +26,6 @@ public sealed class DeploymentTests : IAsyncDisposable
     private readonly List<RunningProcess> _servers = [];
     private readonly Dictionary<(int Member, string Port), int> _ports = [];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_charts_members_form_a_quorum_and_pass_its_probes()
     {
@@ -137,5 +135,5 @@ public sealed class DeploymentTests : IAsyncDisposable
                 return false;
             }
         },
-        Hang.Limit, () => $"{url}\n{string.Join('\n', _servers.Select(static server => server.Output))}", Cancellation);
+        () => $"{url}\n{string.Join('\n', _servers.Select(static server => server.Output))}");
 }

@@ -21,7 +21,6 @@ internal sealed class ThreeHosts(string server) : IAsyncDisposable
         await StartAsync<TextPrices>("remote", Link.ConnectionString);
         await Eventually.HoldsAsync(
             async () => (await ConfigurationRollout.GetInstancesAsync(observer, "/config")).Count(static i => i.State == RolloutState.Applied) == 3,
-            Hang.Limit,
             static () => "The applications do not report.");
     }
 

@@ -14,8 +14,6 @@ public sealed class QuotaTests : IAsyncDisposable
 
     private readonly TestTool _tool = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Theory]
@@ -89,7 +87,7 @@ public sealed class QuotaTests : IAsyncDisposable
         // The warning names a znode, so it must not reach a caller that has not authenticated.
         await _tool.SucceedAsync("create", "/app/more");
         await Eventually.HoldsAsync(
-            () => server.Process.Output.Contains("QuotaExceeded", StringComparison.Ordinal), Hang.Limit, () => server.Process.Output, Cancellation);
+            () => server.Process.Output.Contains("QuotaExceeded", StringComparison.Ordinal), () => server.Process.Output);
         Assert.DoesNotContain("QuotaExceeded", await server.AskAsync("diag", Cancellation), StringComparison.Ordinal);
     }
 

@@ -71,7 +71,7 @@ public sealed class CrowdTests
         foreach (string queue in Queues)
         {
             await Eventually.HoldsAsync(
-                async () => (await server.Client.GetChildrenAsync(queue)).Names.Count == 0, Hang.Limit, () => $"{queue} is empty");
+                async () => (await server.Client.GetChildrenAsync(queue)).Names.Count == 0, () => $"{queue} is empty");
         }
 
         await numbers.AreRightAsync(referee);
@@ -95,7 +95,6 @@ public sealed class CrowdTests
                 listed = [.. (await directory.GetInstancesAsync("crowd")).Select(static one => one.Id)];
                 return listed.Order(StringComparer.Ordinal).SequenceEqual(names.Order(StringComparer.Ordinal));
             },
-            Hang.Limit,
             () => $"{string.Join(' ', names)} are to be listed, not {string.Join(' ', listed)}");
     }
 

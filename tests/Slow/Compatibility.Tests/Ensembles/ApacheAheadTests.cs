@@ -13,8 +13,6 @@ public sealed class ApacheAheadTests
 {
     private const string Lonely = "/never-acknowledged";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task An_uncommitted_write_on_an_Apache_member_stays_discarded_across_restarts()
     {
@@ -33,7 +31,7 @@ public sealed class ApacheAheadTests
             foreach (ProgramMember member in ours)
                 member.Pause();
             await client.SendAsync(OpCode.Create, new CreateRequest(Lonely, [], Acl.Open, CreateMode.Persistent));
-            await Eventually.HoldsAsync(() => HasLogged(apache), Hang.Limit, apache.ToString, Cancellation);
+            await Eventually.HoldsAsync(() => HasLogged(apache), apache.ToString);
         }
 
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));

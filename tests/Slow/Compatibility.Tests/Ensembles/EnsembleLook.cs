@@ -132,9 +132,7 @@ internal static class EnsembleLook
                     await WriteOnAsync(own[0]);
                 return isComparable;
             },
-            Hang.Limit,
-            () => $"no transaction has a digest at all members\n{ensemble}",
-            TestContext.Current.CancellationToken);
+            () => $"no transaction has a digest at all members\n{ensemble}");
 
         string[] common = [.. digests[0].Keys.Where(zxid => Array.TrueForAll(digests, one => one.ContainsKey(zxid)))];
         foreach (string zxid in common.Where(zxid => digests.Any(one => one[zxid] != digests[0][zxid])))

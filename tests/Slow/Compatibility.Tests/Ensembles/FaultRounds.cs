@@ -71,7 +71,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         using CancellationTokenSource enough = new();
         Task[] working = [.. _writers.Select(writer => Task.Run(() => writer.RunAsync(enough.Token))), Task.Run(() => ChangeAsync(enough.Token))];
 
-        await Eventually.HoldsAsync(() => Acknowledged >= enoughAtRisk, Hang.Limit, () => $"{where}: too few writes\n{ensemble}");
+        await Eventually.HoldsAsync(() => Acknowledged >= enoughAtRisk, () => $"{where}: too few writes\n{ensemble}");
 
         // These delays only randomize the timing. They do not wait for any event.
         await Task.Delay(random.Next(50, 400));

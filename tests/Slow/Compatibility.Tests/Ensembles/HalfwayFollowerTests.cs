@@ -15,8 +15,6 @@ public sealed class HalfwayFollowerTests
     private const int Missed = 20;
     private const string Acknowledged = "/acknowledged";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>
     /// The kinds of initial leader. The loss occurs with three Apache servers, and also if the leader is a Coordination server.
     /// </summary>
@@ -52,8 +50,7 @@ public sealed class HalfwayFollowerTests
         await using FaultProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
 
         other.Resume();
-        await Eventually.HoldsAsync(
-            () => other.ToString().Contains("VoteRefused", StringComparison.Ordinal), Hang.Limit, other.ToString, Cancellation);
+        await Eventually.HoldsAsync(() => other.ToString().Contains("VoteRefused", StringComparison.Ordinal), other.ToString);
         leader.Start();
         await ensemble.ServesAsync(Cancellation);
         foreach (ProgramMember member in ensemble.Members)
@@ -97,7 +94,7 @@ public sealed class HalfwayFollowerTests
         await File.WriteAllTextAsync(behind.ConfigurationFile, detour, Cancellation);
         leader.Start();
         behind.Start();
-        await Eventually.HoldsAsync(() => withheld.Task.IsCompleted, Hang.Limit, ensemble.ToString, Cancellation);
+        await Eventually.HoldsAsync(() => withheld.Task.IsCompleted, ensemble.ToString);
         await leader.KillAsync();
         return proxy;
     }

@@ -12,8 +12,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>Ensemble members that run inside applications, registered with <c>AddCoordinationServer</c>.</summary>
 public sealed class HostedMemberTests(ITestOutputHelper output)
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Hosted_members_keep_a_changed_membership_across_restarts()
     {

@@ -98,7 +98,7 @@ internal sealed class HostedMembers : IAsyncDisposable
 
     /// <summary>Waits until a member's health check reports a status.</summary>
     public Task IsAsync(long id, HealthStatus status) => Eventually.HoldsAsync(
-        async () => (await CheckAsync(id)).Status == status, Hang.Limit, Log.ToString, TestContext.Current.CancellationToken);
+        async () => (await CheckAsync(id)).Status == status, Log.ToString);
 
     public async ValueTask DisposeAsync()
     {

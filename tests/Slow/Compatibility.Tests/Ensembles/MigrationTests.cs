@@ -11,8 +11,6 @@ public sealed class MigrationTests
     private const string StockConfiguration = "/etc/zookeeper/conf_example/zoo.cfg";
     private const string Before = "/before";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <param name="emptied">Whether each new server starts with an empty data directory instead of the existing one.</param>
     [Theory]
     [InlineData(false)]

@@ -8,8 +8,6 @@ public sealed class MixedRequestSizeTests
 {
     private const string Setting = "jute.maxbuffer";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Large_write_is_rejected_until_the_last_Apache_member_is_replaced()
     {
@@ -78,5 +76,5 @@ public sealed class MixedRequestSizeTests
     }
 
     private static Task LogsSettingAsync(ProgramMember member, string text) => Eventually.HoldsAsync(
-        () => member.ToString().Contains(text, StringComparison.Ordinal), Hang.Limit, member.ToString, Cancellation);
+        () => member.ToString().Contains(text, StringComparison.Ordinal), member.ToString);
 }

@@ -10,8 +10,6 @@ public sealed class ObserverMasterTests
     private const int Observer = 4;
     private const string MasterId = "zk_observer_master_id";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(MemberKind.Own, MemberKind.Own)]
     [InlineData(MemberKind.Own, MemberKind.Apache)]
@@ -43,9 +41,7 @@ public sealed class ObserverMasterTests
         // An Apache observer reports master -1 while it searches for another one.
         await Eventually.HoldsAsync(
             async () => await FigureOrNullAsync(observer, MasterId) is { } other and not "-1" && MemberOf(ensemble, other) != master,
-            Hang.Limit,
-            ensemble.ToString,
-            Cancellation);
+            ensemble.ToString);
         if (MemberKind.Apache == observing || MemberKind.Apache == voters)
         {
             // If Apache is involved, the observer disconnects its clients, and they resume their sessions. A Coordination observer does so

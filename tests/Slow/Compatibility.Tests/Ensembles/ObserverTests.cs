@@ -6,8 +6,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>Observers serve reads, forward writes, keep sessions alive and catch up, in pure and mixed ensembles.</summary>
 public sealed class ObserverTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(MemberKind.Own, MemberKind.Own)]
     [InlineData(MemberKind.Apache, MemberKind.Own)]
@@ -75,9 +73,7 @@ public sealed class ObserverTests
                 children = await EnsembleLook.ChildrenAsync(atLeader, "/");
                 return !children.Contains("silent");
             },
-            Hang.Limit,
-            observer.ToString,
-            Cancellation);
+            observer.ToString);
         Assert.Contains("lively", children);
         Assert.Empty(await silent.ReadToEndAsync());
 

@@ -7,8 +7,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>One-way partitions, in which one side still receives everything and so considers the other side healthy.</summary>
 public sealed class OneWayCutTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_leader_partitioned_in_either_direction_is_replaced()
     {
@@ -22,7 +20,7 @@ public sealed class OneWayCutTests
                 await (isHeard ? network.SilenceAsync(other.Id, by: old.Id) : network.SilenceAsync(old.Id, by: other.Id));
             await Eventually.HoldsAsync(
                 async () => (await Task.WhenAll(others.Select(static other => other.ModeAsync(Cancellation)))).Order(StringComparer.Ordinal).SequenceEqual(["follower", "leader"]),
-                Hang.Limit, ensemble.ToString, Cancellation);
+                ensemble.ToString);
             ZnodePath path = $"/heard-{isHeard}";
 
             // Uses a client that reconnects, because these members have short timeouts that a busy machine can trigger.
@@ -50,8 +48,7 @@ public sealed class OneWayCutTests
         foreach (bool isHeard in (bool[])[false, true])
         {
             await (isHeard ? network.SilenceAsync(leader.Id, by: followers[0].Id) : network.SilenceAsync(followers[0].Id, by: leader.Id));
-            await Eventually.HoldsAsync(
-                async () => await followers[0].ModeAsync(Cancellation) is null, Hang.Limit, ensemble.ToString, Cancellation);
+            await Eventually.HoldsAsync(async () => await followers[0].ModeAsync(Cancellation) is null, ensemble.ToString);
 
             // The follower keeps calling for an election, and the other members receive its votes.
             for (int i = 0; i < 20; i++)

@@ -38,8 +38,7 @@ public sealed class ProgramEnsembleTests
         await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
         ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
         await Eventually.HoldsAsync(
-            async () => (await leader.AskAsync("mntr")).Contains("zk_synced_observers\t1", StringComparison.Ordinal),
-            Hang.Limit, ensemble.ToString, TestContext.Current.CancellationToken);
+            async () => (await leader.AskAsync("mntr")).Contains("zk_synced_observers\t1", StringComparison.Ordinal), ensemble.ToString);
 
         string leading = await leader.AskAsync("mntr");
         foreach (string line in new[] { "server_state\tleader", "peer_state\tleading - broadcast", "quorum_size\t3", "synced_followers\t2", "learners\t3", "pending_syncs\t0" })
@@ -60,7 +59,7 @@ public sealed class ProgramEnsembleTests
             await member.KillAsync();
         await Eventually.HoldsAsync(
             async () => await ensemble.Members[2].AskAsync("srvr") == "This ZooKeeper instance is not currently serving requests\n",
-            Hang.Limit, ensemble.ToString, TestContext.Current.CancellationToken);
+            ensemble.ToString);
         Assert.Equal(("null", "imok"), (await ensemble.Members[2].AskAsync("isro"), await ensemble.Members[2].AskAsync("ruok")));
     }
 
@@ -92,8 +91,7 @@ public sealed class ProgramEnsembleTests
             await leader.KillAsync();
             ProgramMember other = ensemble.Members.First(member => member != leader && member != weightless);
             await Eventually.HoldsAsync(
-                async () => await other.ModeAsync() is null && await weightless.ModeAsync() is null,
-                Hang.Limit, ensemble.ToString, TestContext.Current.CancellationToken);
+                async () => await other.ModeAsync() is null && await weightless.ModeAsync() is null, ensemble.ToString);
             leader.Start();
         }
 

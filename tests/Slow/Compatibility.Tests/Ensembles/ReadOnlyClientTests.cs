@@ -8,8 +8,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>Clients that allow read-only mode read from a member without a quorum, and switch to a quorum when it returns.</summary>
 public sealed class ReadOnlyClientTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(MemberKind.Own)]
     [InlineData(MemberKind.Apache)]
@@ -32,8 +30,7 @@ public sealed class ReadOnlyClientTests
         await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await other.ConnectAsync(Cancellation));
 
         ensemble.StartAll();
-        await Eventually.HoldsAsync(
-            () => Task.FromResult(client.State == SessionState.Connected), Hang.Limit, () => $"{client.State}\n{ensemble}", Cancellation);
+        await Eventually.HoldsAsync(() => Task.FromResult(client.State == SessionState.Connected), () => $"{client.State}\n{ensemble}");
         Assert.True(session.Lost.IsCancellationRequested);
         Assert.NotEqual(session.Id, client.Session.Id);
         await client.SetAsync("/a", "written"u8.ToArray(), null, Cancellation);
@@ -45,9 +42,7 @@ public sealed class ReadOnlyClientTests
                 lock (states)
                     return states.SkipWhile(static state => state != SessionState.ConnectedReadOnly).Contains(SessionState.Lost);
             },
-            Hang.Limit,
-            () => string.Join(' ', states),
-            Cancellation);
+            () => string.Join(' ', states));
     }
 
     /// <summary>The client's session is lost with the quorum, and no server can close it.</summary>
@@ -63,7 +58,7 @@ public sealed class ReadOnlyClientTests
         await LoseQuorumAsync(ensemble);
 
         await Eventually.HoldsAsync(
-            () => Task.FromResult(client.State == SessionState.ConnectedReadOnly), Hang.Limit, () => $"{client.State}\n{ensemble}", Cancellation);
+            () => Task.FromResult(client.State == SessionState.ConnectedReadOnly), () => $"{client.State}\n{ensemble}");
         Assert.True(session.Lost.IsCancellationRequested);
         Assert.Equal("data"u8.ToArray(), (await client.TryGetAsync("/a", Cancellation))!.Data.ToArray());
     }
@@ -79,7 +74,7 @@ public sealed class ReadOnlyClientTests
         await using RunningProcess kazoo = RunningProcess.Start(Peers.Python, [script, ensemble.ConnectionString], new ProcessOptions());
         await Eventually.HoldsAsync(
             () => Task.FromResult(kazoo.HasExited || kazoo.Output.Contains("read only\n", StringComparison.Ordinal)),
-            Hang.Limit, () => $"{kazoo.Output}{kazoo.Error}\n{ensemble}", Cancellation);
+            () => $"{kazoo.Output}{kazoo.Error}\n{ensemble}");
         ensemble.StartAll();
         await kazoo.WaitForExitAsync(Cancellation);
         Assert.True(kazoo.ExitCode == 0 && kazoo.Output.EndsWith("done\n", StringComparison.Ordinal), $"{kazoo.Output}{kazoo.Error}\n{ensemble}");

@@ -11,8 +11,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// </summary>
 public sealed class ReconfigurationTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("oooo")]
     [InlineData("aoao")]
@@ -51,8 +49,7 @@ public sealed class ReconfigurationTests
             client,
             new Reconfiguration { Joining = [MemberOf(ensemble, observer, QuorumRole.Observer)] },
             whole => whole.Find(observer.Id)?.Role == QuorumRole.Observer);
-        await Eventually.HoldsAsync(
-            async () => await observer.ModeAsync(Cancellation) == "observer", Hang.Limit, ensemble.ToString, Cancellation);
+        await Eventually.HoldsAsync(async () => await observer.ModeAsync(Cancellation) == "observer", ensemble.ToString);
         await WriteAsync(client, "/observed");
 
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
@@ -92,9 +89,7 @@ public sealed class ReconfigurationTests
 
                 return false;
             },
-            Hang.Limit,
-            ensemble.ToString,
-            Cancellation);
+            ensemble.ToString);
         Assert.Equal(next, await ensemble.ServesAsync(Cancellation));
     }
 

@@ -11,8 +11,6 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// </summary>
 public sealed class ReconfigurationUnderLoadTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("oooo")]
     [InlineData("aoao")]

@@ -65,7 +65,7 @@ public sealed class RollingRestartTests
         long[] before = [.. writes];
         member.Start();
         await ensemble.ServesAsync(TestContext.Current.CancellationToken);
-        await Eventually.HoldsAsync(() => writes.Zip(before).All(static count => count.First > count.Second + 1), Hang.Limit, ensemble.ToString);
+        await Eventually.HoldsAsync(() => writes.Zip(before).All(static count => count.First > count.Second + 1), ensemble.ToString);
         return said;
     }
 

@@ -9,8 +9,6 @@ public sealed class SecureEnsembleTests : IDisposable
 {
     private readonly MemberCredentials _credentials = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose() => _credentials.Dispose();
 
     [Fact]
@@ -146,9 +144,7 @@ public sealed class SecureEnsembleTests : IDisposable
             await load.PauseAsync();
             await Eventually.HoldsAsync(
                 async () => !caughtUp.Except((await member.AskAsync("mntr", Cancellation)).Split('\n'), StringComparer.Ordinal).Any(),
-                Hang.Limit,
-                () => $"An Apache follower has not acknowledged everything to {member}",
-                Cancellation);
+                () => $"An Apache follower has not acknowledged everything to {member}");
         }
 
         Assert.True(await member.StopAsync(), member.ToString());
@@ -185,9 +181,7 @@ public sealed class SecureEnsembleTests : IDisposable
 
     private static Task LogsAsync(ProgramMember member, string text) => Eventually.HoldsAsync(
         () => member.Process.Output.Contains(text, StringComparison.Ordinal) || member.Process.Error.Contains(text, StringComparison.Ordinal),
-        Hang.Limit,
-        () => $"'{text}' is not in the log of {member}",
-        Cancellation);
+        () => $"'{text}' is not in the log of {member}");
 
     private string[] Files(ProgramEnsemble ensemble) =>
         [.. _credentials.Contents(), .. ensemble.Members.Select(static member => File.ReadAllText(member.ConfigurationFile))];

@@ -107,9 +107,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
                 return false;
             }
         },
-        Hang.Limit,
-        member.ToString,
-        TestContext.Current.CancellationToken);
+        member.ToString);
 
     /// <summary>Returns the leader and one follower.</summary>
     public async Task<(ProgramMember Leader, ProgramMember Follower)> RolesAsync()

@@ -38,9 +38,7 @@ internal sealed class WatchWitness : IDisposable
                 await _watching;
             return Volatile.Read(ref _version) >= version;
         },
-        Hang.Limit,
-        () => $"the watch on {_path} is said to be set and has not fired: version {_version} is known, there is {version}",
-        TestContext.Current.CancellationToken);
+        () => $"the watch on {_path} is said to be set and has not fired: version {_version} is known, there is {version}");
 
     /// <summary>Stops watching, and throws any violation.</summary>
     public async Task EndAsync()

@@ -147,10 +147,10 @@ public sealed class SharedRecipeTests
             [("dotnet", "8080"), ("java", "9090")],
             (await group.GetMembersAsync()).Select(static m => (m.Id, Encoding.UTF8.GetString(m.Data.Span))));
         await Eventually.HoldsAsync(
-            async () => await scene[0].AskAsync("group-list /group") == "dotnet=8080;java=9090;", Hang.Limit, static () => "Curator sees both");
+            async () => await scene[0].AskAsync("group-list /group") == "dotnet=8080;java=9090;", static () => "Curator sees both");
         await ours.DisposeAsync();
         await Eventually.HoldsAsync(
-            async () => await scene[0].AskAsync("group-list /group") == "java=9090;", Hang.Limit, static () => "Curator sees one go");
+            async () => await scene[0].AskAsync("group-list /group") == "java=9090;", static () => "Curator sees one go");
         await scene[0].AskAsync("group-leave /group");
         await group.FirstAsync(static v => v.Members.Count == 0).Timeout(Hang.Limit).ToTask();
     }
@@ -190,7 +190,7 @@ public sealed class SharedRecipeTests
         Assert.Equal("left", await scene[0].AskAsync("ttl-leave /kept/ttl"));
         int touched = (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version;
         await Eventually.HoldsAsync(
-            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1, Hang.Limit, static () => "we touch it");
+            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1, static () => "we touch it");
 
         Znode znode = (await scene.Client.TryGetAsync("/kept/ttl"))!;
         Assert.Equal((czxid, "dotnet"), (znode.Stat.Czxid, Encoding.UTF8.GetString(znode.Data.Span)));

@@ -13,8 +13,6 @@ public sealed partial class AdminServerFieldsTests
 
     private static readonly string[] Protected = ["connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask", "stat_reset"];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Every_command_has_Apaches_fields_types_and_layout()
     {

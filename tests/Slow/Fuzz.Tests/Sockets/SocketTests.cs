@@ -12,8 +12,6 @@ public sealed class SocketTests
     private const int Fuzzers = 4;
     private const long MostGrowth = 160L << 20;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     private static TimeSpan Length => TimeSpan.FromSeconds(ProofScale.Of(quick: 4, middle: 5, full: 120));
 
     [Fact]
@@ -40,7 +38,7 @@ public sealed class SocketTests
         await stop.CancelAsync();
         await Task.WhenAll(running);
 
-        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptors + 2, Hang.Limit, () => $"{server.Descriptors()} descriptors", Cancellation);
+        await Eventually.HoldsAsync(() => server.Descriptors() <= descriptors + 2, () => $"{server.Descriptors()} descriptors");
         await SessionsEndAsync(server);
         long received = Figure(await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation), "zk_packets_received");
         TestContext.Current.SendDiagnosticMessage(
@@ -83,9 +81,7 @@ public sealed class SocketTests
             string figures = await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation);
             return Figure(figures, "zk_global_sessions") <= 1 && Figure(figures, "zk_watch_count") == 0 && Figure(figures, "zk_ephemerals_count") == 0;
         },
-        Hang.Limit,
-        server.Describe,
-        Cancellation);
+        server.Describe);
 
     private static long Figure(string figures, string name) =>
         figures.Split('\n').Where(line => line.StartsWith(name + "\t", StringComparison.Ordinal)).Select(line => long.Parse(line.Split('\t')[1])).FirstOrDefault();

@@ -107,7 +107,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     {
         await client.OperationsAsync(Cancellation);
         await Eventually.HoldsAsync(
-            () => client.ConnectionProblem!.Contains(cause, StringComparison.Ordinal), Hang.Limit, () => client.ConnectionProblem!, Cancellation);
+            () => client.ConnectionProblem!.Contains(cause, StringComparison.Ordinal), () => client.ConnectionProblem!);
         Assert.Equal(SessionState.Connecting, client.State);
     }
 

@@ -34,7 +34,7 @@ public sealed class FullDiskLockTests : IDisposable
         // the timeout.
         long last = await LastAsync() + 5;
         await Eventually.HoldsAsync(
-            async () => hold.HandleLostToken.IsCancellationRequested || await LastAsync() >= last, Hang.Limit, () => string.Join('\n', server.Log));
+            async () => hold.HandleLostToken.IsCancellationRequested || await LastAsync() >= last, () => string.Join('\n', server.Log));
         Assert.True(await hold.ConfirmAsync(TestContext.Current.CancellationToken));
         disk.Room = Plenty;
         await BecomesAsync(server, "406 ");

@@ -37,7 +37,7 @@ public sealed class RealDiskFullTests : IDisposable
 
         File.Delete(Path.Combine(inside, "other"));
         await Eventually.HoldsAsync(
-            async () => (await client.CreateAsync("/again", [1])).Header.Error == ErrorCode.Ok, Hang.Limit, () => program.Process.Output);
+            async () => (await client.CreateAsync("/again", [1])).Header.Error == ErrorCode.Ok, () => program.Process.Output);
         Assert.True(await WriteUntilRefusedAsync(client, written) > 50);
         Assert.True(await program.Process.StopAsync(Hang.Limit));
         Assert.Equal(0, program.Process.ExitCode);
@@ -52,7 +52,7 @@ public sealed class RealDiskFullTests : IDisposable
         using RawClient client = await RawClient.ConnectAsync(endpoint, 30_000);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [])).Header.Error);
         for (int i = 0; i < 1000; i++)
-            await Eventually.HoldsAsync(async () => await SetAsync(client, i) == ErrorCode.Ok, Hang.Limit, () => program.Process.Output);
+            await Eventually.HoldsAsync(async () => await SetAsync(client, i) == ErrorCode.Ok, () => program.Process.Output);
 
         Assert.Equal(Value(999), (await client.ReadAsync("/a"))!);
         Assert.True(await program.Process.StopAsync(Hang.Limit));
@@ -75,7 +75,7 @@ public sealed class RealDiskFullTests : IDisposable
         while ((error = await SetAsync(client, written)) == ErrorCode.Ok)
             Assert.True(++written < 1000);
         Assert.Equal(ErrorCode.NotReadOnly, error);
-        await Eventually.HoldsAsync(async () => await SetAsync(client, written) == ErrorCode.Ok, Hang.Limit, () => program.Process.Output);
+        await Eventually.HoldsAsync(async () => await SetAsync(client, written) == ErrorCode.Ok, () => program.Process.Output);
         Assert.True(await program.Process.StopAsync(Hang.Limit));
         Assert.Equal(0, program.Process.ExitCode);
     }
@@ -100,10 +100,10 @@ public sealed class RealDiskFullTests : IDisposable
                 File.Create(Path.Combine(others, $"{i}")).Dispose();
         });
 
-        await Eventually.HoldsAsync(async () => await SetAsync(client, 2) == ErrorCode.NotReadOnly, Hang.Limit, () => program.Process.Output);
+        await Eventually.HoldsAsync(async () => await SetAsync(client, 2) == ErrorCode.NotReadOnly, () => program.Process.Output);
         Assert.NotNull(await client.ReadAsync("/a"));
         Directory.Delete(others, recursive: true);
-        await Eventually.HoldsAsync(async () => await SetAsync(client, 2) == ErrorCode.Ok, Hang.Limit, () => program.Process.Output);
+        await Eventually.HoldsAsync(async () => await SetAsync(client, 2) == ErrorCode.Ok, () => program.Process.Output);
         Assert.True(await program.Process.StopAsync(Hang.Limit));
         Assert.Equal(0, program.Process.ExitCode);
     }

@@ -15,8 +15,6 @@ public sealed class CatchUpUnderLoadTests
 
     private static readonly SetDataRequest Write = new("/value", new byte[ValueSize], -1);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>The settings are the defaults. The tree has 40 MB and the newest log 150 MB, of which the follower misses 11 MB.</summary>
     [Theory]
     [InlineData(MemberKind.Own)]

@@ -13,8 +13,6 @@ internal static class EnsembleFaults
     /// <summary>Shorter than the 60 s tick of the failover tests, so a recovery that waits for a tick fails.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(50);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>The port on which a member accepts its followers.</summary>
     public static int QuorumPortOf(this ProgramEnsemble ensemble, ProgramMember member) =>
         int.Parse(ensemble.Lines[(int)member.Id - 1].Split(':')[1], CultureInfo.InvariantCulture);

@@ -11,8 +11,6 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 /// </summary>
 public sealed class FailoverTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_leader_whose_machine_vanishes_is_replaced()
     {

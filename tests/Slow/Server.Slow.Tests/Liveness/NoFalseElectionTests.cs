@@ -15,8 +15,6 @@ public sealed class NoFalseElectionTests
 
     private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(ProofScale.Of("COORDINATION_LOAD_SECONDS", 2, 2, 600));
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Full_load_mass_expiry_a_snapshot_transfer_and_slow_fsyncs_cause_no_election()
     {

@@ -6,8 +6,6 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 /// <summary>The steps by which a Kubernetes operator turns a new server into a voter.</summary>
 public sealed class ObserverPromotionTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_observer_of_a_one_voter_ensemble_is_removed_and_added_as_a_participant()
     {

@@ -9,8 +9,6 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 [Collection(nameof(Exclusive))]
 public sealed class SlowLinkTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>At 4 Mbit/s, the write outlasts a follower's timeout. At 2.5 Mbit/s, it also outlasts the leader's.</summary>
     [Theory]
     [InlineData(4_000_000, false)]

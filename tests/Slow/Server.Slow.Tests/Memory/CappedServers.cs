@@ -8,8 +8,6 @@ internal sealed class CappedServers(ProgramEnsemble ensemble) : IAsyncDisposable
 {
     public IEnumerable<int> All => Enumerable.Range(0, ensemble.Members.Count);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public RunningProcess this[int server] => ensemble.Members[server].Process;
 
     public static async Task<CappedServers> StartAsync(int count, int heapMiB)
@@ -54,9 +52,7 @@ internal sealed class CappedServers(ProgramEnsemble ensemble) : IAsyncDisposable
                 // A new leader reports the start of its epoch, which is not a transaction.
                 return last is not null && (last.EndsWith("00000000", StringComparison.Ordinal) || zxids.All(zxid => zxid == last));
             },
-            Hang.Limit,
-            ToString,
-            Cancellation);
+            ToString);
         return leader;
     }
 

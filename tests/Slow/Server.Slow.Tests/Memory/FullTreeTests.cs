@@ -9,8 +9,6 @@ namespace Coordination.Server.Tests.Memory;
 /// <summary>An application that fills the tree does not stop the recipes of another one.</summary>
 public sealed class FullTreeTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData(CreateKind.Persistent)]
     [InlineData(CreateKind.Ephemeral)]

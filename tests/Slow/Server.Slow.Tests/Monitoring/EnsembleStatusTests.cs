@@ -28,8 +28,6 @@ public sealed class EnsembleStatusTests
         process_open_fds process_max_fds
         """;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task The_leader_reports_each_followers_lag_and_synchronizations()
     {
@@ -126,8 +124,7 @@ public sealed class EnsembleStatusTests
     private static async Task<Dictionary<string, double>> AwaitAsync(ServerHost host, Func<Dictionary<string, double>, bool> condition)
     {
         Dictionary<string, double> samples = [];
-        await Eventually.HoldsAsync(
-            async () => condition(samples = await host.SamplesAsync()), Hang.Limit, () => string.Join('\n', samples), Cancellation);
+        await Eventually.HoldsAsync(async () => condition(samples = await host.SamplesAsync()), () => string.Join('\n', samples));
         return samples;
     }
 }

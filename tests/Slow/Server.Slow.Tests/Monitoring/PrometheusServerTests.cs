@@ -14,8 +14,6 @@ public sealed partial class PrometheusServerTests : IDisposable
 
     private readonly TempDirectory _directory = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose() => _directory.Dispose();
 
     [Fact]
@@ -37,8 +35,7 @@ public sealed partial class PrometheusServerTests : IDisposable
             Peers.Prometheus, [$"--config.file={configuration}", $"--web.listen-address={address}", $"--storage.tsdb.path={_directory.Path}/tsdb"]);
         await prometheus.WaitForTextAsync("Server is ready to receive web requests", Hang.Limit, Cancellation);
 
-        await Eventually.HoldsAsync(
-            async () => await QueryAsync("max_over_time(up[5m])") == "1", Hang.Limit, () => prometheus.Error, Cancellation);
+        await Eventually.HoldsAsync(async () => await QueryAsync("max_over_time(up[5m])") == "1", () => prometheus.Error);
         Assert.Equal("6", await QueryAsync("max_over_time(znode_count[5m])"));
         Assert.Equal("1", await QueryAsync("""max_over_time(write_per_namespace_count{key="ü \"x\"\\"}[5m])"""));
         Assert.Equal($"{(await server.Host.SamplesAsync()).Count}", await QueryAsync("max_over_time(scrape_samples_scraped[5m])"));
@@ -85,11 +82,13 @@ public sealed partial class PrometheusServerTests : IDisposable
         Assert.All(alerts, alert => Assert.Contains($"alertname=\"{alert}\"", tests, StringComparison.Ordinal));
 
         string[] missing = [.. MetricName().Matches(rules).Select(static match => match.Value).Except(["up"])];
-        await Eventually.HoldsAsync(async () =>
+        await Eventually.HoldsAsync(
+            async () =>
         {
             Dictionary<string, double> samples = await (await ensemble.WaitForLeaderAsync(Cancellation)).Host!.SamplesAsync();
             return (missing = [.. missing.Except(samples.Keys.Select(static key => key.Split('{')[0]))]).Length == 0;
-        }, Hang.Limit, () => string.Join(' ', missing), Cancellation);
+        },
+            () => string.Join(' ', missing));
     }
 
     private static string FindRoot()

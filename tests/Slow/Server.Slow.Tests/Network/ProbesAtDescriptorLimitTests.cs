@@ -15,8 +15,6 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
     private readonly TempDirectory _directory = new();
     private readonly List<RawClient> _clients = [];
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public void Dispose()
     {
         _clients.ForEach(static client => client.Dispose());

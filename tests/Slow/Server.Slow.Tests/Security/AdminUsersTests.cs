@@ -24,7 +24,7 @@ public sealed class AdminUsersTests
                     $"DigestAuthenticationProvider.superDigest={DigestIdentity.Create("super", "pw")}",
                     member.Id == 1 ? $"coordination.adminUsers=super; digest:{DigestIdentity.Create("ops", "pw")}" : "",
                 ],
-                IsolationRun.Cancellation);
+                Cancellation);
         }
 
         await run.ServeAsync(run[1], run[2]);

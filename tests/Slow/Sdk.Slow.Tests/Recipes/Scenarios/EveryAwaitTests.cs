@@ -86,7 +86,7 @@ public sealed class EveryAwaitTests
             cancel.Token);
 
         // Disposing a handle whose session is lost returns before the release has finished.
-        await RecipeWorld.UntilAsync(() => Task.FromResult(client.Holds == 0), $"{recipe}, at call {place}: nothing needs the session any more");
+        await RecipeWorld.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: nothing needs the session any more");
 
         Task CallAsync(ZnodePath path, bool isAnswer)
         {

@@ -69,7 +69,7 @@ internal sealed class PickerScenario : Scenario
                 await Task.Delay(1, cancellationToken);
         }
 
-        await RecipeWorld.UntilAsync(() => Task.FromResult(IsEmpty()), "no instance is left");
+        await RecipeWorld.UntilAsync(() => IsEmpty(), "no instance is left");
 
         bool IsEmpty()
         {

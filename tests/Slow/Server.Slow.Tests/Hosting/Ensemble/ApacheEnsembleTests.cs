@@ -49,9 +49,7 @@ public sealed class ApacheEnsembleTests
 
     private static async Task ServesAsync(TestMember member, params ProgramMember[] others) => await Eventually.HoldsAsync(
         () => member.LookAsync(static replica => replica.IsServing),
-        Hang.Limit,
-        () => $"{string.Join('\n', member.Log.TakeLast(60))}\n{string.Join('\n', (object[])others)}",
-        TestContext.Current.CancellationToken);
+        () => $"{string.Join('\n', member.Log.TakeLast(60))}\n{string.Join('\n', (object[])others)}");
 
     private static async Task AllReadAsync(params RawClient[] clients)
     {

@@ -34,8 +34,6 @@ internal sealed class IsolationRun : IAsyncDisposable
 
     public ProgramMember[] All => [.. Ensemble.Members];
 
-    public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     public ProgramMember this[int id] => Ensemble.Members[id - 1];
 
     /// <summary>A text that occurs only in the data of this znode, so that a test can find it in a file.</summary>
@@ -169,7 +167,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     }
 
     public Task WaitAsync(Func<Task<bool>> condition, string failure) =>
-        Eventually.HoldsAsync(condition, Hang.Limit, () => $"{failure}\n{Ensemble}", Cancellation);
+        Eventually.HoldsAsync(condition, () => $"{failure}\n{Ensemble}");
 
     public ValueTask DisposeAsync() => Ensemble.DisposeAsync();
 

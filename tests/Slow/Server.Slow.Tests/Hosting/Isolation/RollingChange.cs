@@ -8,8 +8,6 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 /// <summary>Changes the version of an ensemble one member at a time while clients write.</summary>
 internal static class RollingChange
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     /// <summary>Fails if a write or a session is lost, if a member logs an error, or if the members disagree on their identity.</summary>
     /// <param name="leaderFirst">The documentation asks for the leader last, but a StatefulSet restarts its pods in the order of their numbers.</param>
     /// <param name="versions">The version that the ensemble starts with, and those that it changes to.</param>
