@@ -15,7 +15,7 @@ public sealed class BrokenReadTests
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
         ScriptedServer.Peer first = await server.AcceptSessionAsync();
-        await first.ReplyAsync(await NextAsync(first, OpCode.GetData), new GetDataResponse([], Stat));
+        await first.ReplyAsync(await first.ExpectAsync(OpCode.GetData), new GetDataResponse([], Stat));
         await views.NextAsync();
 
         await ChangeAndBreakAsync(first);
@@ -30,8 +30,8 @@ public sealed class BrokenReadTests
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/x", new() { MaxDepth = 0 }));
         ScriptedServer.Peer first = await server.AcceptSessionAsync();
-        await first.ReplyAsync(await NextAsync(first, OpCode.AddWatch), ErrorCode.Ok);
-        await first.ReplyAsync(await NextAsync(first, OpCode.GetData), new GetDataResponse([], Stat));
+        await first.ReplyAsync(await first.ExpectAsync(OpCode.AddWatch), ErrorCode.Ok);
+        await first.ReplyAsync(await first.ExpectAsync(OpCode.GetData), new GetDataResponse([], Stat));
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Initialized);
 
         await ChangeAndBreakAsync(first);
@@ -47,12 +47,12 @@ public sealed class BrokenReadTests
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/x", new() { MaxDepth = 1 }));
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.AddWatch), ErrorCode.Unimplemented);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.GetChildren2), ErrorCode.NoNode);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.GetData), new GetDataResponse([], Stat));
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.AddWatch), ErrorCode.Unimplemented);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.GetChildren2), ErrorCode.NoNode);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.GetData), new GetDataResponse([], Stat));
 
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.GetChildren2), new GetChildren2Response(["child"], Stat));
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.GetData), new GetDataResponse([], Stat));
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.GetChildren2), new GetChildren2Response(["child"], Stat));
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.GetData), new GetDataResponse([], Stat));
 
         await changes.UntilAsync(static change => change.Path == "/x/child");
     }
@@ -61,14 +61,7 @@ public sealed class BrokenReadTests
     private static async Task ChangeAndBreakAsync(ScriptedServer.Peer peer)
     {
         await peer.ReplyAsync(WellKnownXid.Notification, new WatcherEvent(WatchEventType.NodeDataChanged, EventState.SyncConnected, "/x"), zxid: -1);
-        await NextAsync(peer, OpCode.GetData);
+        await peer.ExpectAsync(OpCode.GetData);
         peer.Dispose();
-    }
-
-    private static async Task<int> NextAsync(ScriptedServer.Peer peer, OpCode expected)
-    {
-        (RequestHeader header, _) = await peer.ReadRequestAsync().WaitAsync(Hang.Limit);
-        Assert.Equal(expected, header.Type);
-        return header.Xid;
     }
 }

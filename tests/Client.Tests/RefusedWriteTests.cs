@@ -20,7 +20,7 @@ public sealed class RefusedWriteTests
         using ScriptedServer.Peer peer = await LooksAsync(server, client);
 
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.NotReadOnly);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.NotReadOnly);
         CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
         Assert.Equal(ErrorCode.NotReadOnly, refusal.Code);
@@ -28,11 +28,11 @@ public sealed class RefusedWriteTests
 
         // A server without a quorum rejects even the sync.
         await _clock.AdvanceToTimerAsync(RetryPause);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), ErrorCode.NotReadOnly);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Sync), ErrorCode.NotReadOnly);
         await _clock.AdvanceToTimerAsync(RetryPause);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"));
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat));
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Sync), new SyncResponse("/x"));
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), new ExistsResponse(SomeStat));
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.Ok);
         await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "it is still pending");
     }
 
@@ -46,15 +46,15 @@ public sealed class RefusedWriteTests
         await using CoordinationClient client = WithManualPauses(server);
         using ScriptedServer.Peer peer = await LooksAsync(server, client);
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.NotReadOnly, zxid: 5);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.NotReadOnly, zxid: 5);
         await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
         await _clock.AdvanceToTimerAsync(RetryPause);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"), zxid: 9);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Sync), new SyncResponse("/x"), zxid: 9);
         await peer.ReplyAsync(
-            await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = created, EphemeralOwner = owner }), zxid: 9);
+            await peer.ExpectAsync(OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = created, EphemeralOwner = owner }), zxid: 9);
         if (isDeleted)
-            await peer.ReplyAsync(await NextAsync(peer, OpCode.Delete), ErrorCode.Ok, zxid: 10);
+            await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.Ok, zxid: 10);
 
         await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "it is still pending");
     }
@@ -67,12 +67,12 @@ public sealed class RefusedWriteTests
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         ScriptedServer.Peer first = await LooksAsync(server, client);
         Task<bool> deleting = client.DeleteAsync("/x", 0, Guaranteed, Cancellation).AsTask();
-        await NextAsync(first, OpCode.Delete);
+        await first.ExpectAsync(OpCode.Delete);
         first.Dispose();
 
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Sync), new SyncResponse("/x"), zxid: 900);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = 900 }), zxid: 900);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Sync), new SyncResponse("/x"), zxid: 900);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), new ExistsResponse(SomeStat with { Czxid = 900 }), zxid: 900);
 
         Assert.True(await deleting.WaitAsync(Hang.Limit, Cancellation));
     }
@@ -130,9 +130,9 @@ public sealed class RefusedWriteTests
         await using CoordinationClient client = TestClient.Create(server.ConnectionString + "/app");
         Task<Znode> creating = client.CreateAsync("/x", cancellationToken: Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Create2), ErrorCode.NoNode);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Create2), ErrorCode.NoAuth);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), ErrorCode.NoNode);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Create2), ErrorCode.NoNode);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Create2), ErrorCode.NoAuth);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), ErrorCode.NoNode);
 
         await Assert.ThrowsAsync<AccessDeniedException>(() => creating.WaitAsync(Hang.Limit, Cancellation));
     }
@@ -145,16 +145,9 @@ public sealed class RefusedWriteTests
     {
         Task<ZnodeStat?> looking = client.ExistsAsync("/x", Cancellation).AsTask();
         ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
-        await peer.ReplyAsync(await NextAsync(peer, OpCode.Exists), new ExistsResponse(SomeStat));
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), new ExistsResponse(SomeStat));
         await looking;
         return peer;
-    }
-
-    private static async Task<int> NextAsync(ScriptedServer.Peer peer, OpCode expected)
-    {
-        (RequestHeader header, _) = await peer.ReadRequestAsync();
-        Assert.Equal(expected, header.Type);
-        return header.Xid;
     }
 
     private static async Task RefuseAllAsync(ScriptedServer.Peer peer)

@@ -86,6 +86,14 @@ internal sealed class ScriptedServer : IAsyncDisposable
             }
         }
 
+        /// <summary>Reads the next request, asserts its type and returns its xid.</summary>
+        public async Task<int> ExpectAsync(OpCode expected)
+        {
+            (RequestHeader header, _) = await ReadRequestAsync().WaitAsync(Hang.Limit);
+            Assert.Equal(expected, header.Type);
+            return header.Xid;
+        }
+
         public Task ReplyAsync(int xid, ErrorCode error, long zxid = 1) => WriteAsync(new ReplyHeader(xid, zxid, error));
 
         public async Task ReplyAsync<T>(int xid, T body, long zxid = 1)

@@ -61,21 +61,11 @@ public sealed class CallerContextTests : IAsyncDisposable
         var started = new TaskCompletionSource<Task<T>>(TaskCreationOptions.RunContinuationsAsynchronously);
         var thread = new Thread(() =>
         {
-            SynchronizationContext.SetSynchronizationContext(new Swallowing());
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
             started.SetResult(call());
         });
         thread.Start();
         Task<T> task = await started.Task;
         return await task.WaitAsync(Hang.Limit);
-    }
-
-    private sealed class Swallowing : SynchronizationContext
-    {
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-            // Discards the callback, to imitate a context whose thread is blocked forever.
-        }
-
-        public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException();
     }
 }

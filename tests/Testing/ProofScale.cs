@@ -11,9 +11,6 @@ public static class ProofScale
     /// <summary>The variable that selects the scale.</summary>
     public const string Variable = "COORDINATION_PROOF";
 
-    /// <summary>Whether the current scale is larger than <c>quick</c>.</summary>
-    public static bool HasMore => Of(0, 1, 1) == 1;
-
     /// <summary>Returns the count for the current scale.</summary>
     /// <exception cref="InvalidOperationException">The variable has an unknown value.</exception>
     public static int Of(int quick, int middle, int full) => Environment.GetEnvironmentVariable(Variable) switch

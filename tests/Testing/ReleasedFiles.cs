@@ -3,7 +3,7 @@ namespace Coordination.Testing;
 /// <summary>Finds the API listings and the data that each release left in tests/Releases.</summary>
 public static class ReleasedFiles
 {
-    private static readonly string Root = FindRoot();
+    private static readonly string Root = RepositoryRoot.Combine("tests", "Releases");
 
     /// <summary>The released versions, such as <c>0.1.0</c>.</summary>
     public static IReadOnlyList<string> Versions =>
@@ -40,17 +40,5 @@ public static class ReleasedFiles
         }
 
         return copy;
-    }
-
-    private static string FindRoot()
-    {
-        for (DirectoryInfo? directory = new(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)
-        {
-            string releases = Path.Combine(directory.FullName, "tests", "Releases");
-            if (Directory.Exists(releases))
-                return releases;
-        }
-
-        throw new DirectoryNotFoundException("Cannot find tests/Releases. Run the tests inside the repository.");
     }
 }

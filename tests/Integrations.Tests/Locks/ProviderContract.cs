@@ -251,12 +251,4 @@ public abstract class ProviderContract<TProvider>
 
     /// <summary>Makes the server drop everything that <see cref="First"/> holds.</summary>
     protected abstract Task RevokeFirstAsync();
-
-    /// <summary>Never runs what is posted to it, like the context of a UI thread that is blocked.</summary>
-    private sealed class BlockedContext : SynchronizationContext
-    {
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-        }
-    }
 }

@@ -120,14 +120,8 @@ public sealed class CutOffServerTests
         return BootClock.Now;
     }
 
-    private static async Task AwaitQueueAsync(CoordinationClient rival, ZnodePath path, CancellationToken cancellationToken)
-    {
-        await foreach (ChildrenView view in rival.WatchChildrenAsync(path, cancellationToken))
-        {
-            if (view.Current?.Names.Count == 2)
-                return;
-        }
-    }
+    private static Task AwaitQueueAsync(CoordinationClient rival, ZnodePath path, CancellationToken cancellationToken) =>
+        rival.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 
     /// <summary>The holders on the server that will be partitioned. Each has a waiter that is connected to the other servers.</summary>
     private sealed record Scene(NaiveHolder Naive, Task<TimeSpan> NaiveRival, Held[] Holders, Task<TimeSpan>[] Rivals) : IAsyncDisposable

@@ -29,7 +29,11 @@ internal sealed class WellBehavedClient : IAsyncDisposable
     private WellBehavedClient(CoordinationClient client)
     {
         _client = client;
-        _subscription = client.SessionChanges.Subscribe(new StateObserver(_states));
+        _subscription = client.SessionChanges.Subscribe(change =>
+        {
+            lock (_states)
+                _states.Add(change.State);
+        });
         _work = Task.Run(WorkAsync);
     }
 
@@ -133,23 +137,6 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         BinaryPrimitives.WriteInt32BigEndian(payload, turn);
         BinaryPrimitives.WriteInt32BigEndian(payload.AsSpan(4), step);
         return payload;
-    }
-
-    private sealed class StateObserver(List<SessionState> states) : IObserver<SessionChange>
-    {
-        public void OnNext(SessionChange value)
-        {
-            lock (states)
-                states.Add(value.State);
-        }
-
-        public void OnError(Exception error)
-        {
-        }
-
-        public void OnCompleted()
-        {
-        }
     }
 }
 

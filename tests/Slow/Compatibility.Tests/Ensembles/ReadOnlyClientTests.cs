@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -16,7 +15,11 @@ public sealed class ReadOnlyClientTests
         await using ProgramEnsemble ensemble = await WithoutQuorumAsync(kind);
         List<SessionState> states = [];
         await using CoordinationClient client = Reader(ensemble);
-        using IDisposable subscription = client.SessionChanges.Subscribe(new Collector(states));
+        using IDisposable subscription = client.SessionChanges.Subscribe(change =>
+        {
+            lock (states)
+                states.Add(change.State);
+        });
         await client.ConnectAsync(Cancellation);
         Assert.Equal(SessionState.ConnectedReadOnly, client.State);
         SessionInfo session = client.Session;
@@ -126,20 +129,5 @@ public sealed class ReadOnlyClientTests
         foreach (ProgramMember member in ensemble.Members.Where(member => member != alone))
             await member.KillAsync();
         await SessionScript.AnswersAsync(alone, "isro", "ro");
-    }
-
-    private sealed class Collector(List<SessionState> states) : IObserver<SessionChange>
-    {
-        public void OnCompleted()
-        {
-        }
-
-        public void OnError(Exception error) => throw new UnreachableException("No reconnect is an error.", error);
-
-        public void OnNext(SessionChange value)
-        {
-            lock (states)
-                states.Add(value.State);
-        }
     }
 }

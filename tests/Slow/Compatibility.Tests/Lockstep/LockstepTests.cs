@@ -43,7 +43,7 @@ public sealed class LockstepTests
     public void The_documented_differences_match_the_accepted_ones()
     {
         IEnumerable<string> explained =
-            from line in File.ReadLines(Path.Combine(Root(), Document))
+            from line in File.ReadLines(RepositoryRoot.Combine(Document))
                 .SkipWhile(static line => !line.StartsWith("| request |", StringComparison.Ordinal)).Skip(2)
                 .TakeWhile(static line => line.StartsWith('|'))
             select line.Split('|', StringSplitOptions.TrimEntries)[1];
@@ -85,13 +85,5 @@ public sealed class LockstepTests
         {
             return false;
         }
-    }
-
-    private static string Root()
-    {
-        DirectoryInfo? directory = new(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Recipes.sln")))
-            directory = directory.Parent;
-        return directory?.FullName ?? throw new InvalidOperationException("The tests do not run inside the repository.");
     }
 }

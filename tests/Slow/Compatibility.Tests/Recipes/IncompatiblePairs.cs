@@ -106,26 +106,16 @@ internal static class IncompatiblePairs
         IDistributedReaderWriterLock shared = scene.Client.CreateReaderWriterLock(path, new() { Naming = ContenderNaming.Kazoo });
         await using IDistributedWriteLockHandle first = await shared.AcquireWriteLockAsync(Hang.Limit);
         Task<string> reads = scene[1].AskAsync($"read-among {path}");
-        await UntilContendersAsync(scene.Client, path, 2);
+        await scene.Client.WaitForChildrenAsync(path, static names => names?.Count == 2);
         using CancellationTokenSource enough = new();
         Task<IDistributedWriteLockHandle?> second = shared.TryAcquireWriteLockAsync(Timeout.InfiniteTimeSpan, enough.Token).AsTask();
-        await UntilContendersAsync(scene.Client, path, 3);
+        await scene.Client.WaitForChildrenAsync(path, static names => names?.Count == 3);
         await first.DisposeAsync();
 
         // No client holds the lock, yet the writer keeps waiting. The reader acquires only after the writer has cancelled.
         enough.CancelAfter(TimeSpan.FromSeconds(3));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
         Assert.Equal("1", await reads);
-    }
-
-    private static async Task UntilContendersAsync(CoordinationClient client, string path, int count)
-    {
-        using var limit = new CancellationTokenSource(Hang.Limit);
-        await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
-        {
-            if (view.Current?.Names.Count == count)
-                return;
-        }
     }
 
     private static async Task WriteBesideReaderAsync(RecipeScene scene, string path)

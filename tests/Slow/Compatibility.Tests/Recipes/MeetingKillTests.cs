@@ -118,13 +118,6 @@ public sealed class MeetingKillTests
         return answered.Task;
     }
 
-    private static async Task UntilInsideAsync(CoordinationClient client, int count)
-    {
-        using var limit = new CancellationTokenSource(Hang.Limit);
-        await foreach (ChildrenView view in client.WatchChildrenAsync(Path, limit.Token))
-        {
-            if ((view.Current?.Names.Count(static name => name != "ready") ?? 0) == count)
-                return;
-        }
-    }
+    private static Task UntilInsideAsync(CoordinationClient client, int count) =>
+        client.WaitForChildrenAsync(Path, names => (names?.Count(static name => name != "ready") ?? 0) == count);
 }

@@ -39,7 +39,7 @@ public sealed class ServerRestartTests
             foreach ((Func<Task> take, _) in line)
             {
                 taking.Add(take());
-                await UntilContendersAsync(client, taking.Count);
+                await client.WaitForChildrenAsync(Path, names => names?.Count == taking.Count);
             }
 
             await taking[0];
@@ -58,21 +58,11 @@ public sealed class ServerRestartTests
                 await line[i].Give();
             }
 
-            await UntilContendersAsync(client, 0);
+            await client.WaitForChildrenAsync(Path, static names => names?.Count == 0);
         }
     }
 
     private static (Func<Task> Take, Func<Task> Give) StepsOf(RecipePeer peer) => (
         async () => Assert.Equal("taken", await peer.AskAsync($"mutex-take {Path}")),
         async () => Assert.Equal("given", await peer.AskAsync($"mutex-give {Path}")));
-
-    private static async Task UntilContendersAsync(CoordinationClient client, int count)
-    {
-        using var limit = new CancellationTokenSource(Hang.Limit);
-        await foreach (ChildrenView view in client.WatchChildrenAsync(Path, limit.Token))
-        {
-            if (view.Current?.Names.Count == count)
-                return;
-        }
-    }
 }

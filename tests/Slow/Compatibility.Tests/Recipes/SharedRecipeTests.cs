@@ -250,13 +250,6 @@ public sealed class SharedRecipeTests
         return taken;
     }
 
-    private static async Task UntilChildrenAsync(CoordinationClient client, string path, Func<int, bool> wanted)
-    {
-        using var limit = new CancellationTokenSource(Hang.Limit);
-        await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
-        {
-            if (wanted(view.Current?.Names.Count ?? 0))
-                return;
-        }
-    }
+    private static Task UntilChildrenAsync(CoordinationClient client, string path, Func<int, bool> wanted) =>
+        client.WaitForChildrenAsync(path, names => wanted(names?.Count ?? 0));
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Words;
 
@@ -111,7 +112,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
         IEnumerable<string> theirs = Lines(await _theirs.AskAsync("mntr")).Keys;
         Regex[] told =
         [
-            .. from line in File.ReadLines(Path.Combine(Repository(), Document))
+            .. from line in File.ReadLines(RepositoryRoot.Combine(Document))
                    .SkipWhile(static line => !line.StartsWith("| lines of `mntr` left out |", StringComparison.Ordinal)).Skip(2)
                    .TakeWhile(static line => line.StartsWith('|'))
                from Match name in Code().Matches(line.Split('|')[1])
@@ -146,14 +147,6 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
                 .Select(static block => string.Join('|', block.Value.Trim().Split("\n\t").Take(1).Concat(block.Value.Trim().Split("\n\t").Skip(1).Order(StringComparer.Ordinal))))
                 .Order(StringComparer.Ordinal),
         ];
-    }
-
-    private static string Repository()
-    {
-        DirectoryInfo? directory = new(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Recipes.sln")))
-            directory = directory.Parent;
-        return directory!.FullName;
     }
 
     [GeneratedRegex(@"(?<key>Received|Sent): \d+", RegexOptions.ExplicitCapture, 5000)]

@@ -2,6 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Tree;
+using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
@@ -81,7 +82,7 @@ internal sealed class WorldRules(FuzzWorld world)
 
         byte[] written = bytes.WrittenSpan.ToArray();
         RequireSame(
-            world.Replica.State, RecoveredState.Load(new SnapshotInput(written), world.Replica.LastProcessed), "a snapshot leads to the same state");
+            world.Replica.State, RecoveredState.Load(new MemorySnapshotInput(written), world.Replica.LastProcessed), "a snapshot leads to the same state");
         var children = new Dictionary<string, int>(StringComparer.Ordinal);
         List<string> paths = PathsIn(written);
         foreach (string path in paths.Where(static path => path.Length > 0))
@@ -139,28 +140,5 @@ internal sealed class WorldRules(FuzzWorld world)
     {
         if (!holds)
             throw new FuzzFailure(rule, detail);
-    }
-
-    private sealed class SnapshotInput(byte[] bytes) : ISnapshotInput
-    {
-        private int _position;
-
-        private delegate T Step<T>(ref JuteReader reader);
-
-        public int ReadInt32() => Read(static (ref reader) => reader.ReadInt32());
-
-        public long ReadInt64() => Read(static (ref reader) => reader.ReadInt64());
-
-        public string? ReadString() => Read(static (ref reader) => reader.ReadString());
-
-        public byte[]? ReadBuffer() => Read(static (ref reader) => reader.ReadBuffer());
-
-        private T Read<T>(Step<T> step)
-        {
-            var reader = new JuteReader(bytes.AsSpan(_position));
-            T value = step(ref reader);
-            _position += reader.Position;
-            return value;
-        }
     }
 }

@@ -131,12 +131,6 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
     }
 
     /// <summary>Waits until the waiter is queued after the holder, which must happen before the black hole begins.</summary>
-    private async Task AwaitQueueAsync(CoordinationClient rival, CancellationToken cancellationToken)
-    {
-        await foreach (ChildrenView view in rival.WatchChildrenAsync(path, cancellationToken))
-        {
-            if (view.Current?.Names.Count == 2)
-                return;
-        }
-    }
+    private Task AwaitQueueAsync(CoordinationClient rival, CancellationToken cancellationToken) =>
+        rival.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 }

@@ -1,4 +1,5 @@
 using Coordination.Sdk.Slow.Tests;
+using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
@@ -34,7 +35,7 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
 
         new Thread(() =>
         {
-            SynchronizationContext.SetSynchronizationContext(new DeadContext());
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
             using var done = new ManualResetEventSlim();
             _ = UseAsync(client).ContinueWith(_ => done.Set(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             result.SetResult(done.Wait(TimeSpan.FromSeconds(30)));
@@ -80,14 +81,5 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
         release.Set();
         ended.Wait();
         return seen;
-    }
-
-    private sealed class DeadContext : SynchronizationContext
-    {
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-        }
-
-        public override void Send(SendOrPostCallback d, object? state) => throw new InvalidOperationException("Blocked.");
     }
 }

@@ -6,7 +6,7 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Runs each console sample as a process and checks that it does what its opening comment says.</summary>
 public sealed class SampleTests
 {
-    private static string Samples { get; } = Path.Combine(Root(), "samples");
+    private static string Samples { get; } = RepositoryRoot.Combine("samples");
 
     [Fact]
     public async Task Lock_sample_rejects_a_write_with_an_old_fencing_token()
@@ -87,13 +87,5 @@ public sealed class SampleTests
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
         return Path.Combine(Samples, sample, "bin", output.Parent!.Name, output.Name, $"{sample}.dll");
-    }
-
-    private static string Root()
-    {
-        DirectoryInfo root = new(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Recipes.sln")))
-            root = root.Parent ?? throw new DirectoryNotFoundException("No parent directory contains Recipes.sln.");
-        return root.FullName;
     }
 }

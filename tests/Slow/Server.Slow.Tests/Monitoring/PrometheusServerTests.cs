@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Monitoring;
 /// <summary>Debian's Prometheus scrapes a server, and promtool checks the alert rules in conf/.</summary>
 public sealed partial class PrometheusServerTests : IDisposable
 {
-    private static readonly string Root = FindRoot();
+    private static readonly string Root = RepositoryRoot.Combine();
     private static readonly string Rules = Path.Combine(Root, "conf", "alerts.yml");
     private static readonly string RuleTests = Path.Combine(Root, "conf", "alerts.test.yml");
 
@@ -89,14 +89,6 @@ public sealed partial class PrometheusServerTests : IDisposable
             return (missing = [.. missing.Except(samples.Keys.Select(static key => key.Split('{')[0]))]).Length == 0;
         },
             () => string.Join(' ', missing));
-    }
-
-    private static string FindRoot()
-    {
-        DirectoryInfo directory = new(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "Recipes.sln")))
-            directory = directory.Parent!;
-        return directory.FullName;
     }
 
     [GeneratedRegex(@"(?<=- alert: )\w+", RegexOptions.None, 5000)]

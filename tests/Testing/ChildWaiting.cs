@@ -1,0 +1,21 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Testing;
+
+/// <summary>Waits for a znode's children with a watch.</summary>
+public static class ChildWaiting
+{
+    /// <summary>Waits until the names of the children satisfy a condition. They are null if the znode does not exist.</summary>
+    public static async Task WaitForChildrenAsync(
+        this CoordinationClient client, ZnodePath path, Func<IReadOnlyCollection<string>?, bool> condition, CancellationToken cancellationToken = default)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(Hang.Limit);
+        await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
+        {
+            if (condition(view.Current?.Names))
+                return;
+        }
+    }
+}
