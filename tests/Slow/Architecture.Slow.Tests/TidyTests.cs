@@ -13,6 +13,7 @@ public sealed class TidyTests
     private const int LongestMethod = 70;
     private const int LongestType = 600;
     private const int MostFields = 20;
+    private const int MaxConstructorParameters = 8;
     private const int MostFilesInFolder = 30;
     private const int LongestLine = 200;
 
@@ -24,12 +25,23 @@ public sealed class TidyTests
         Types().Select(static type => (type.Key, Lines: type.Sum(LinesOf)))
             .Where(static type => type.Lines > LongestType).ToDictionary(StringComparer.Ordinal));
 
-    /// <summary>Only fields count, because the properties of an options class are not state that must be kept consistent.</summary>
     [Fact]
-    public void Types_have_few_fields() => Assert.Equal(
+    public void Types_have_few_fields_including_auto_properties_and_captured_parameters() => Assert.Equal(
         Allowed("fields"),
-        Types().Select(static type => (type.Key, Fields: type.Sum(FieldsOf)))
+        Types().Select(static type => (type.Key, Fields: type.Sum(FieldsOf) + HiddenFieldsOf([.. type])))
             .Where(static type => type.Fields > MostFields).ToDictionary(StringComparer.Ordinal));
+
+    [Fact]
+    public void Constructors_have_few_parameters()
+    {
+        var longest =
+            from file in Repository.Sources("src")
+            from list in Repository.Parse(file).DescendantNodes().OfType<ParameterListSyntax>()
+            where list.Parent is ConstructorDeclarationSyntax or TypeDeclarationSyntax && list.Parameters.Count > MaxConstructorParameters
+            let type = list.Ancestors().OfType<TypeDeclarationSyntax>().First()
+            group list.Parameters.Count by $"{file.Split('/')[1]}.{type.Identifier.ValueText}";
+        Assert.Equal(Allowed("constructor"), longest.ToDictionary(static type => type.Key, static type => type.Max()));
+    }
 
     [Fact]
     public void Folders_are_small()
@@ -161,6 +173,40 @@ public sealed class TidyTests
     private static int FieldsOf(TypeDeclarationSyntax type) => type.Members.OfType<FieldDeclarationSyntax>()
         .Where(static field => !field.Modifiers.Any(SyntaxKind.ConstKeyword) && !field.Modifiers.Any(SyntaxKind.StaticKeyword))
         .Sum(static field => field.Declaration.Variables.Count);
+
+    /// <summary>
+    /// Counts the fields that the compiler adds for auto-properties and captured constructor parameters. Records and options classes are
+    /// exempt, because their values are not state that must be kept consistent.
+    /// </summary>
+    private static int HiddenFieldsOf(TypeDeclarationSyntax[] partials)
+    {
+        if (partials[0] is RecordDeclarationSyntax or InterfaceDeclarationSyntax
+            || partials[0].Identifier.ValueText.EndsWith("Options", StringComparison.Ordinal))
+        {
+            return 0;
+        }
+
+        MemberDeclarationSyntax[] members =
+        [
+            .. partials.SelectMany(static part => part.Members).Where(static member => member is not BaseTypeDeclarationSyntax
+                && !member.Modifiers.Any(SyntaxKind.StaticKeyword) && !member.Modifiers.Any(SyntaxKind.AbstractKeyword)),
+        ];
+        int properties = members.OfType<PropertyDeclarationSyntax>().Count(static property =>
+            property.AccessorList?.Accessors.Any(static accessor => accessor is { Body: null, ExpressionBody: null }) == true);
+        IEnumerable<string> parameters = partials.SelectMany(static part => part.ParameterList?.Parameters ?? default)
+            .Select(static parameter => parameter.Identifier.ValueText);
+        return properties + parameters.Intersect(members.SelectMany(NamesUsedBy), StringComparer.Ordinal).Count();
+    }
+
+    /// <summary>The names that a member uses, without its own parameters. An initializer runs in the constructor and captures nothing.</summary>
+    private static IEnumerable<string> NamesUsedBy(MemberDeclarationSyntax member)
+    {
+        SyntaxNode[] nodes = member is BaseFieldDeclarationSyntax
+            ? []
+            : [.. member.DescendantNodes(static node => node is not EqualsValueClauseSyntax { Parent: PropertyDeclarationSyntax })];
+        return nodes.OfType<IdentifierNameSyntax>().Select(static name => name.Identifier.ValueText)
+            .Except(nodes.OfType<ParameterSyntax>().Select(static parameter => parameter.Identifier.ValueText), StringComparer.Ordinal);
+    }
 
     private static int LinesOf(SyntaxNode node)
     {
