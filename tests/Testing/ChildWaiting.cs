@@ -8,7 +8,10 @@ public static class ChildWaiting
 {
     /// <summary>Waits until the names of the children satisfy a condition. They are null if the znode does not exist.</summary>
     public static async Task WaitForChildrenAsync(
-        this CoordinationClient client, ZnodePath path, Func<IReadOnlyCollection<string>?, bool> condition, CancellationToken cancellationToken = default)
+        this CoordinationClient client,
+        ZnodePath path,
+        Func<IReadOnlyList<string>?, bool> condition,
+        CancellationToken cancellationToken = default)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Hang.Limit);

@@ -80,7 +80,7 @@ public sealed class DividedNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Drops everything that <paramref name="host"/> sends to <paramref name="by"/>. The opposite direction still works.</summary>
+    /// <summary>Drops all packets from <paramref name="host"/> to <paramref name="by"/>. The opposite direction still works.</summary>
     public Task SilenceAsync(long host, long by) =>
         RunAsync(Ip, "-n", Namespace(host), "neigh", "replace", AddressOf(by), "lladdr", NobodysCard, "dev", "eth0", "nud", "permanent");
 

@@ -7,14 +7,14 @@ namespace Coordination.Testing;
 /// <summary>Which way a frame travels.</summary>
 public enum FrameDirection
 {
-    /// <summary>Requests.</summary>
+    /// <summary>From the client to the server: requests.</summary>
     ToServer,
 
-    /// <summary>Replies and notifications.</summary>
+    /// <summary>From the server to the client: replies and notifications.</summary>
     ToClient,
 }
 
-/// <summary>What happens to a frame.</summary>
+/// <summary>The proxy's action for a frame.</summary>
 public enum FrameVerdict
 {
     /// <summary>The frame is forwarded.</summary>
@@ -30,11 +30,10 @@ public enum FrameVerdict
     ForwardThenCut,
 }
 
-/// <summary>A frame that is passing through the proxy.</summary>
-/// <param name="Connection">Number of the connection, from 1.</param>
-/// <param name="Direction">Its direction.</param>
-/// <param name="Number">Number of the frame in its connection and direction, from 1; the handshake is 1.</param>
-/// <param name="Body">The frame without its length prefix. Valid only during the call.</param>
+/// <summary>
+/// A frame that is passing through the proxy. Connections are numbered from 1, and so are the frames of each connection and direction,
+/// starting with the handshake. The body has no length prefix and is valid only during the filter call.
+/// </summary>
 public readonly record struct ProxiedFrame(int Connection, FrameDirection Direction, int Number, ReadOnlyMemory<byte> Body);
 
 /// <summary>Forwards the bytes of one direction. The proxy closes the connection when either direction returns.</summary>
@@ -151,11 +150,10 @@ public sealed class FaultProxy : IAsyncDisposable
         ToClientGate.Open();
     }
 
-    /// <summary>Applies a verdict to the n-th frame from now, over all connections, and forwards all others.</summary>
-    /// <param name="direction">The direction counted.</param>
-    /// <param name="count">1 for the next frame.</param>
-    /// <param name="verdict">What happens to it.</param>
-    /// <returns>A task that completes when the verdict has been chosen for that frame.</returns>
+    /// <summary>
+    /// Applies a verdict to the n-th frame from now in one direction, counted over all connections, and forwards all other frames. The task
+    /// completes when that frame arrives.
+    /// </summary>
     public Task OnFrame(FrameDirection direction, int count, FrameVerdict verdict)
     {
         int left = count;
@@ -209,7 +207,7 @@ public sealed class FaultProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Blocks callers while it is closed.</summary>
+    /// <summary>A gate that makes callers wait while it is closed.</summary>
     internal sealed class Gate
     {
         private volatile TaskCompletionSource? _closed;

@@ -1,8 +1,8 @@
 namespace Coordination.Testing;
 
-/// <summary>The one limit on how long a test waits for something that must happen.</summary>
+/// <summary>The timeout for every event that a test expects.</summary>
 public static class Hang
 {
-    /// <summary>Only a defect reaches this limit, however busy the machine is. It asserts nothing about speed.</summary>
+    /// <summary>The timeout is so long that only a hang reaches it, even on a busy machine. It is not a check of speed.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 }

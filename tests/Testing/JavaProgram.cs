@@ -11,10 +11,7 @@ public static class JavaProgram
 {
     private static readonly ConcurrentDictionary<string, Lazy<string>> Compiled = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the class path and class arguments, which go between the JVM options and the program's own arguments.</summary>
-    /// <param name="name">The class name, which is also the name of its source file in <c>java/</c>.</param>
-    /// <param name="classPath">The class path of its dependencies.</param>
-    /// <exception cref="InvalidOperationException">It does not compile.</exception>
+    /// <summary>Compiles <c>java/NAME.java</c> if necessary, and returns the class path and class name arguments for the JVM.</summary>
     public static string[] Arguments(string name, string classPath)
     {
         string classes = Compiled.GetOrAdd(name, _ => new Lazy<string>(() => Compile(name, classPath))).Value;

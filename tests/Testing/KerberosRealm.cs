@@ -25,9 +25,7 @@ public sealed class KerberosRealm : IAsyncDisposable
         ["KRB5RCACHEDIR"] = _home.Path,
     };
 
-    /// <summary>Creates the realm and waits until its KDC listens. Skips the test if the KDC is not installed.</summary>
-    /// <param name="cancellationToken">Cancels the start.</param>
-    /// <returns>The realm, without user or service principals.</returns>
+    /// <summary>Creates an empty realm and waits until its KDC listens. Skips the test if the KDC is not installed.</summary>
     public static async Task<KerberosRealm> StartAsync(CancellationToken cancellationToken = default)
     {
         Peers.Require(Peer.Kerberos);
@@ -46,11 +44,10 @@ public sealed class KerberosRealm : IAsyncDisposable
         }
     }
 
-    /// <summary>Adds a principal and writes its keys to a new keytab.</summary>
-    /// <param name="principal">The name without the realm, such as <c>alice</c> or <c>zookeeper/localhost</c>.</param>
-    /// <param name="password">A password that works in addition to the keytab, or null for a random key.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The path of the keytab.</returns>
+    /// <summary>
+    /// Adds a principal, such as <c>alice</c> or <c>zookeeper/localhost</c>, and returns the path of its new keytab. Without a password,
+    /// the principal gets a random key.
+    /// </summary>
     public async Task<string> AddAsync(string principal, string? password = null, CancellationToken cancellationToken = default)
     {
         string keyTable = _home.Combine($"{Path.GetRandomFileName()}.keytab");
@@ -61,17 +58,10 @@ public sealed class KerberosRealm : IAsyncDisposable
     }
 
     /// <summary>Gives a principal a new random key, so that its keytab no longer works.</summary>
-    /// <param name="principal">The name without the realm.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>A task that completes when the key has changed.</returns>
     public Task ChangeKeyAsync(string principal, CancellationToken cancellationToken = default) =>
         RunAsync(Peers.KerberosAdminTool, ["cpw", "-randkey", principal], cancellationToken);
 
-    /// <summary>Formats a JAAS section that logs a principal in with its keytab.</summary>
-    /// <param name="section">The section name, such as <c>Server</c> or <c>Client</c>.</param>
-    /// <param name="principal">The name without the realm.</param>
-    /// <param name="keyTable">The result of <see cref="AddAsync"/>.</param>
-    /// <returns>The text of the section.</returns>
+    /// <summary>Formats a JAAS section, such as <c>Server</c> or <c>Client</c>, that logs a principal in with its keytab.</summary>
     public static string JaasSection(string section, string principal, string keyTable) => $$"""
         {{section}} {
             com.sun.security.auth.module.Krb5LoginModule required
@@ -81,9 +71,7 @@ public sealed class KerberosRealm : IAsyncDisposable
 
         """;
 
-    /// <summary>Starts the KDC again after <see cref="StopKdcAsync"/>, on the same port.</summary>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A task that completes when the KDC listens.</returns>
+    /// <summary>Restarts the KDC on the same port after <see cref="StopKdcAsync"/>, and waits until it listens.</summary>
     public Task StartKdcAsync(CancellationToken cancellationToken = default)
     {
         _kdc = RunningProcess.Start(Peers.KerberosKdc, ["-n", "-r", Name], new ProcessOptions { Environment = Environment });
@@ -91,7 +79,6 @@ public sealed class KerberosRealm : IAsyncDisposable
     }
 
     /// <summary>Stops the KDC and keeps its database.</summary>
-    /// <returns>A task that completes when the process has exited.</returns>
     public async Task StopKdcAsync()
     {
         if (Interlocked.Exchange(ref _kdc, null) is { } kdc)
@@ -108,7 +95,7 @@ public sealed class KerberosRealm : IAsyncDisposable
     private Task<string> RunAsync(string tool, string[] arguments, CancellationToken cancellationToken) =>
         ProcessRunner.CheckAsync(tool, arguments, new ProcessOptions { Environment = Environment }, cancellationToken);
 
-    /// <summary>One file serves the clients and the KDC. All DNS lookups are off, so nothing leaves the machine.</summary>
+    /// <summary>Formats the configuration of both the clients and the KDC. DNS lookups are off, so no traffic leaves the machine.</summary>
     private string Configuration(int port) => $$"""
         [libdefaults]
             default_realm = {{Name}}

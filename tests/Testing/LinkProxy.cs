@@ -51,7 +51,7 @@ public static class LinkProxy
         },
         receiveBuffer: 64 << 10);
 
-    /// <summary>Resets each connection after <paramref name="nextLimit"/> bytes in both directions together, even within a packet.</summary>
+    /// <summary>Resets each connection, even within a packet, after a number of bytes that counts both directions.</summary>
     public static FaultProxy Cut(int port, Func<long> nextLimit, Action onCut) => Start(port, () =>
     {
         long left = nextLimit();

@@ -10,7 +10,6 @@ internal sealed class OutputTail(int capacity)
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _complete;
 
-    /// <summary>Appends text, and drops the oldest text beyond the capacity.</summary>
     public void Append(ReadOnlySpan<char> text)
     {
         lock (_gate)
@@ -22,7 +21,6 @@ internal sealed class OutputTail(int capacity)
         }
     }
 
-    /// <summary>Marks the end of the output.</summary>
     public void Complete()
     {
         lock (_gate)
@@ -32,7 +30,7 @@ internal sealed class OutputTail(int capacity)
         }
     }
 
-    /// <summary>Waits for a line; null at the end of the output.</summary>
+    /// <summary>Waits for a line that satisfies a condition. Returns null if the output ends first.</summary>
     public async Task<string?> FindLineAsync(Func<string, bool> condition, CancellationToken cancellationToken)
     {
         while (true)

@@ -8,7 +8,7 @@ public enum Peer
     /// <summary>Apache ZooKeeper 3.8's server and Java client, with a Java runtime.</summary>
     Apache,
 
-    /// <summary>Curator 5.4's jars, with Apache's.</summary>
+    /// <summary>The jars of Curator 5.4 and of Apache ZooKeeper.</summary>
     Curator,
 
     /// <summary>Apache's shell, <c>zkCli.sh</c>.</summary>
@@ -60,10 +60,10 @@ public static class Peers
     private const string Jars = "/usr/share/java";
     private static readonly ConcurrentDictionary<Peer, string?> Absences = new();
 
-    /// <summary>The tool for links and namespaces.</summary>
+    /// <summary>The <c>ip</c> command, which manages network links and namespaces.</summary>
     public const string IpTool = "/usr/sbin/ip";
 
-    /// <summary>The tool for the ports of a bridge.</summary>
+    /// <summary>The <c>bridge</c> command, which configures the ports of a network bridge.</summary>
     public const string BridgeTool = "/usr/sbin/bridge";
 
     /// <summary>The Java runtime.</summary>
@@ -176,6 +176,5 @@ public static class Peers
         Directory.Exists("/usr/lib/python3/dist-packages/kazoo");
 }
 
-/// <summary>A test cannot run because an external program is not installed.</summary>
-/// <param name="message">Names the missing program. If it starts with xunit's skip token, the test is skipped.</param>
+/// <summary>A test needs a program that is not installed. A message that starts with xunit's skip token skips the test.</summary>
 public sealed class PeerAbsentException(string message) : Exception(message);

@@ -2,14 +2,10 @@ using System.Diagnostics;
 
 namespace Coordination.Testing;
 
-/// <summary>The result of running a program.</summary>
-/// <param name="ExitCode">The exit code, or -1 if the program timed out and was killed.</param>
-/// <param name="Output">Standard output, bounded.</param>
-/// <param name="Error">Standard error, bounded.</param>
-/// <param name="TimedOut">Whether the program timed out and was killed.</param>
+/// <summary>The result of running a program. If the program timed out and was killed, the exit code is -1.</summary>
 public sealed record ProcessResult(int ExitCode, string Output, string Error, bool TimedOut)
 {
-    /// <summary>Both outputs, for a failure message.</summary>
+    /// <summary>The exit code, standard output and standard error, for a failure message.</summary>
     public string Everything => $"exit code {ExitCode}{(TimedOut ? " (timed out)" : "")}\n--- output\n{Output}\n--- error\n{Error}";
 }
 

@@ -8,17 +8,17 @@ public enum MemberKind
     /// <summary>The current Coordination server.</summary>
     Own,
 
-    /// <summary>Apache ZooKeeper's.</summary>
+    /// <summary>Apache ZooKeeper.</summary>
     Apache,
 
-    /// <summary>Our server of release 0.1.0.</summary>
+    /// <summary>The Coordination server of release 0.1.0.</summary>
     Released,
 
-    /// <summary>Our server of release 0.1.1. Only the full suite builds it.</summary>
+    /// <summary>The Coordination server of release 0.1.1. Only the full suite builds it.</summary>
     LatestRelease,
 }
 
-/// <summary>How an ensemble of server processes is to be started.</summary>
+/// <summary>The options of an ensemble of server processes.</summary>
 public sealed record ProgramEnsembleOptions
 {
     /// <summary>
@@ -63,7 +63,6 @@ public sealed record ProgramEnsembleOptions
     /// <summary>Environment variables to set on top of the inherited ones.</summary>
     public IReadOnlyDictionary<string, string?> Environment { get; init; } = new Dictionary<string, string?>();
 
-    /// <summary>The address of a member.</summary>
     internal string HostOf(long id) =>
         Network?.AddressOf(id) ?? (ObserverMasters ? string.Create(CultureInfo.InvariantCulture, $"127.0.0.{id}") : "127.0.0.1");
 }
@@ -177,5 +176,4 @@ public sealed class ProgramEnsemble : IAsyncDisposable
 }
 
 /// <summary>A server found one of its ports in use. The caller can retry with other ports.</summary>
-/// <param name="message">The server's output.</param>
 public sealed class PortTakenException(string message) : Exception(message);

@@ -36,13 +36,13 @@ public sealed class ProgramMember : IAsyncDisposable
     /// <summary>The server implementation. It can be changed while the member is stopped.</summary>
     public MemberKind Kind { get; set; }
 
-    /// <summary>Its client port.</summary>
+    /// <summary>The member's client port.</summary>
     public int ClientPort { get; }
 
     /// <summary>The endpoint that clients connect to.</summary>
     public IPEndPoint Endpoint => new(IPAddress.Parse(Host), ClientPort);
 
-    /// <summary>Its address.</summary>
+    /// <summary>The member's IP address.</summary>
     public string Host => _options.HostOf(Id);
 
     /// <summary>Host and port for clients.</summary>
@@ -51,13 +51,13 @@ public sealed class ProgramMember : IAsyncDisposable
     /// <summary>The directory that contains <c>myid</c> and, under <c>version-2</c>, the snapshots and logs.</summary>
     public string DataDirectory => _home.Combine("data");
 
-    /// <summary>Its <c>dataLogDir</c>, which is <see cref="DataDirectory"/> unless the options separate them.</summary>
+    /// <summary>The member's <c>dataLogDir</c>, which is <see cref="DataDirectory"/> unless the options separate them.</summary>
     public string LogDirectory => _options.SeparateLogDirectory ? _home.Combine("log") : DataDirectory;
 
-    /// <summary>Its configuration file.</summary>
+    /// <summary>The path of the member's <c>zoo.cfg</c>.</summary>
     public string ConfigurationFile => _home.Combine("zoo.cfg");
 
-    /// <summary>Whether it was started and neither stopped nor killed since.</summary>
+    /// <summary>Whether the member has been started, and not stopped or killed since.</summary>
     public bool IsRunning => _process is not null;
 
     /// <summary>Whether the process is paused.</summary>
@@ -211,7 +211,7 @@ public sealed class ProgramMember : IAsyncDisposable
 
     private static string Tail(string? text) => text is null ? "" : string.Join('\n', text.Split('\n').TakeLast(40));
 
-    // An incomplete signal is kept, so that its current waiters are not orphaned.
+    // Keep a task that has not completed yet, because its waiters would otherwise never resume.
     private void StandsStill()
     {
         if (_goesOn.Task.IsCompleted)

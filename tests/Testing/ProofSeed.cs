@@ -5,7 +5,7 @@ namespace Coordination.Testing;
 /// <summary>Chooses the seed of a randomized test.</summary>
 public static class ProofSeed
 {
-    /// <summary>The variable that replays the seed that a failed test printed.</summary>
+    /// <summary>The environment variable that sets the seed, to repeat a failed run.</summary>
     public const string Variable = "COORDINATION_SEED";
 
     /// <summary>The variable's value if it is set, a new seed at the full scale, and otherwise 1.</summary>

@@ -59,7 +59,6 @@ public sealed class RawClient : IDisposable
     }
 
     /// <summary>Performs a TLS handshake on the open connection. All later traffic is encrypted.</summary>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">One side refused the other.</exception>
     public async Task BeginTlsAsync(SslClientAuthenticationOptions options)
     {
         SslStream tls = new(new NetworkStream(_socket));
@@ -100,7 +99,7 @@ public sealed class RawClient : IDisposable
         }
     }
 
-    /// <summary>Sends the handshake and waits for its answer.</summary>
+    /// <summary>Sends the session handshake and returns the response.</summary>
     public async Task<ConnectResponse> HandshakeAsync(ConnectRequest request)
     {
         await SendFrameAsync(request);
@@ -157,7 +156,7 @@ public sealed class RawClient : IDisposable
         await SendBytesAsync(_output.WrittenMemory);
     }
 
-    /// <summary>Sends bytes as they are.</summary>
+    /// <summary>Sends raw bytes, without framing.</summary>
     public async Task SendBytesAsync(ReadOnlyMemory<byte> bytes)
     {
         if (_tls is not null)
@@ -247,9 +246,7 @@ public sealed class RawClient : IDisposable
     }
 }
 
-/// <summary>One reply or event: its header, and whatever followed it.</summary>
-/// <param name="Header">xid, zxid and outcome.</param>
-/// <param name="Body">The record's bytes; empty after an error.</param>
+/// <summary>A reply or a watch notification. The body is empty if the header has an error.</summary>
 public sealed record RawReply(ReplyHeader Header, byte[] Body)
 {
     /// <summary>Splits a frame into header and body.</summary>

@@ -12,21 +12,13 @@ public static class ReleasedFiles
     /// <summary>The version to record, from <c>FREEZE_RELEASE</c>. It is null in an ordinary test run.</summary>
     public static string? VersionToFreeze => Environment.GetEnvironmentVariable("FREEZE_RELEASE") is { Length: > 0 } release ? release : null;
 
-    /// <summary>Returns the releases that have a feature.</summary>
-    /// <param name="first">The version that introduced the feature.</param>
-    /// <returns>That version and all later ones.</returns>
+    /// <summary>Returns the given release and all later ones.</summary>
     public static IEnumerable<string> Since(string first) => Versions.Where(release => Version.Parse(release) >= Version.Parse(first));
 
-    /// <summary>Returns the path of a file or directory of a release. Do not change it: use <see cref="Copy"/>.</summary>
-    /// <param name="release">The version.</param>
-    /// <param name="parts">The path within the release's directory.</param>
-    /// <returns>The absolute path.</returns>
+    /// <summary>Returns the absolute path of a release's file or directory. To modify the files, use <see cref="Copy"/>.</summary>
     public static string PathOf(string release, params string[] parts) => Path.Combine([Root, release, .. parts]);
 
-    /// <summary>Copies a data directory of a release.</summary>
-    /// <param name="release">The version.</param>
-    /// <param name="name">The name of the directory.</param>
-    /// <returns>The copy, which a server can open.</returns>
+    /// <summary>Copies a data directory of a release, so that a server can open it.</summary>
     public static TempDirectory Copy(string release, string name)
     {
         TempDirectory copy = new("released-");

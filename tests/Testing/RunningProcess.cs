@@ -28,10 +28,10 @@ public sealed partial class RunningProcess : IAsyncDisposable
     /// <summary>The exit code. If a signal killed the process, it is 128 plus the signal number.</summary>
     public int ExitCode => _process.ExitCode;
 
-    /// <summary>Standard output so far, bounded.</summary>
+    /// <summary>Standard output so far, limited by <see cref="ProcessOptions.MaxOutput"/>.</summary>
     public string Output => _output.ToString();
 
-    /// <summary>Standard error so far, bounded.</summary>
+    /// <summary>Standard error so far, limited by <see cref="ProcessOptions.MaxOutput"/>.</summary>
     public string Error => _error.ToString();
 
     /// <summary>Starts a program; <see cref="ProcessOptions.Timeout"/> and <see cref="ProcessOptions.Input"/> do not apply.</summary>
@@ -52,7 +52,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         try
         {
             return await _output.FindLineAsync(condition, deadline.Token)
-                ?? throw new InvalidOperationException($"The program ended without the line awaited.\n{Output}\n{Error}");
+                ?? throw new InvalidOperationException($"The program ended without printing the expected line.\n{Output}\n{Error}");
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -77,7 +77,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new InvalidOperationException($"'{text}' never came within {timeout}.\n{Output}\n{Error}", exception);
+            throw new InvalidOperationException($"The program did not print '{text}' within {timeout}.\n{Output}\n{Error}", exception);
         }
         finally
         {

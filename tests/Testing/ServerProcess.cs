@@ -5,7 +5,7 @@ namespace Coordination.Testing;
 /// <summary>The options of a server process.</summary>
 public sealed record ServerProcessOptions
 {
-    /// <summary>Milliseconds per tick. Sessions last at least one tick, and Apache lets them expire on a grid of one tick.</summary>
+    /// <summary>Milliseconds per tick. Sessions last at least one tick, and Apache rounds their expiry up to a whole tick.</summary>
     public int TickTime { get; init; } = 500;
 
     /// <summary>Settings for <c>zoo.cfg</c> that add to or override the defaults.</summary>
@@ -163,7 +163,7 @@ public abstract class ServerProcess : IAsyncDisposable
             catch (Exception exception) when (exception is SocketException or IOException
                 || (exception is OperationCanceledException && !deadline.IsCancellationRequested))
             {
-                // Not listening yet.
+                // The server is not listening yet.
             }
 
             await Task.Delay(100, deadline.Token);

@@ -1,6 +1,6 @@
 namespace Coordination.Testing;
 
-/// <summary>Starts Coordination and Apache servers in their own processes.</summary>
+/// <summary>Builds the commands that start Coordination and Apache servers in their own processes.</summary>
 public static class ServerProgram
 {
     private const int AddressInUse = 5;
@@ -45,8 +45,10 @@ public static class ServerProgram
             all[name] = value;
         IEnumerable<string> defines = all.Select(static pair => $"-D{pair.Key}={pair.Value}");
 
+        if (kind == MemberKind.Own)
+            return [.. Command, file, .. defines];
         if (kind != MemberKind.Apache)
-            return [.. kind == MemberKind.Own ? Command : ReleasedCommand(kind == MemberKind.Released ? "0.1.0" : "0.1.1"), file, .. defines];
+            return [.. ReleasedCommand(kind == MemberKind.Released ? "0.1.0" : "0.1.1"), file, .. defines];
 
         Peers.Require(Peer.Apache);
         return

@@ -45,23 +45,14 @@ public sealed class TestAuthority : IDisposable
         return new TestAuthority(certificate.CopyWithPrivateKey(key));
     }
 
-    /// <summary>Issues a certificate that is valid for a server or client on this machine.</summary>
-    /// <param name="subject">For example <c>CN=bob,O=Example</c>.</param>
-    /// <param name="configure">Changes the request.</param>
-    /// <param name="use">The extended key usage; null for none.</param>
-    /// <param name="from">The start of the validity period, in days from now.</param>
-    /// <param name="until">The end of the validity period, in days from now.</param>
-    /// <returns>The certificate with its key.</returns>
+    /// <summary>
+    /// Issues a certificate with a private key for a server or client on this machine. <paramref name="use"/> is its extended key usage.
+    /// <paramref name="from"/> and <paramref name="until"/> are its validity period, in days from now.
+    /// </summary>
     public X509Certificate2 Issue(string subject, Action<CertificateRequest>? configure = null, string? use = null, int from = -1, int until = 10) =>
         Issue(new X500DistinguishedName(subject), configure, use, from, until);
 
     /// <summary>Issues a certificate for an already encoded subject name.</summary>
-    /// <param name="subject">The name.</param>
-    /// <param name="configure">Changes the request.</param>
-    /// <param name="use">The extended key usage; null for none.</param>
-    /// <param name="from">The start of the validity period, in days from now.</param>
-    /// <param name="until">The end of the validity period, in days from now.</param>
-    /// <returns>The certificate with its key.</returns>
     public X509Certificate2 Issue(X500DistinguishedName subject, Action<CertificateRequest>? configure = null, string? use = null, int from = -1, int until = 10)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -91,11 +82,7 @@ public sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(names.Build());
     }
 
-    /// <summary>Writes a certificate, further certificates and the private key to a PEM file.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="certificate">The certificate, with its private key.</param>
-    /// <param name="password">The password that encrypts the key, or null for an unencrypted key.</param>
-    /// <param name="others">The certificates that follow the first one.</param>
+    /// <summary>Writes a certificate, further certificates and the private key to a PEM file. A password encrypts the key.</summary>
     public static void WritePem(string path, X509Certificate2 certificate, string? password = null, params X509Certificate2[] others)
     {
         using ECDsa key = certificate.GetECDsaPrivateKey()!;

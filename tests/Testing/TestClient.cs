@@ -22,7 +22,7 @@ public static class TestClient
     }
 
     /// <summary>
-    /// Creates a client like its constructor. To control what otherwise stays in real time, pass the clock as <paramref name="pauses"/> too.
+    /// Creates a client from options. To control reconnect and retry delays too, pass a clock as <paramref name="pauses"/>.
     /// </summary>
     public static CoordinationClient From(
         CoordinationOptions options, CoordinationClientServices? services = null, TimeProvider? clock = null, TimeProvider? pauses = null)
@@ -32,7 +32,7 @@ public static class TestClient
         return new(options, services);
     }
 
-    /// <summary>Makes a client in a container behave like one from <see cref="Create"/>.</summary>
+    /// <summary>Gives a client that is registered in a service container the same clock as <see cref="Create"/> does.</summary>
     public static ICoordinationBuilder UseTestClock(this ICoordinationBuilder builder, TimeProvider? clock = null)
     {
         builder.Services.Configure<CoordinationHooks>(CoordinationBuilder.NameOf(builder.ServiceKey), hooks => hooks.Time = TimeOf(clock, null));

@@ -6,9 +6,7 @@ namespace Coordination.Testing;
 /// <summary>Reads and changes the owner of a file, for which .NET has no direct API.</summary>
 public static partial class UnixOwner
 {
-    /// <summary>Reads the owner of a file.</summary>
-    /// <param name="path">The file.</param>
-    /// <returns>The ids of its user and group.</returns>
+    /// <summary>Returns the user and group IDs of a file's owner.</summary>
     public static (int User, int Group) Of(string path)
     {
         using MemoryStream archive = new();
@@ -20,11 +18,7 @@ public static partial class UnixOwner
         return (entry.Uid, entry.Gid);
     }
 
-    /// <summary>Changes the owner of a file, which only the superuser may do.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="user">The id of the user.</param>
-    /// <param name="group">The id of the group.</param>
-    /// <returns>Whether it was changed.</returns>
+    /// <summary>Tries to change the owner of a file, which requires root.</summary>
     public static bool TrySet(string path, int user, int group) => ChangeOwner(path, user, group) == 0;
 
     [LibraryImport("libc", EntryPoint = "chown", StringMarshalling = StringMarshalling.Utf8)]

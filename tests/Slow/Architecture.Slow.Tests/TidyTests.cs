@@ -198,7 +198,7 @@ public sealed class TidyTests
         return properties + parameters.Intersect(members.SelectMany(NamesUsedBy), StringComparer.Ordinal).Count();
     }
 
-    /// <summary>The names that a member uses, without its own parameters. An initializer runs in the constructor and captures nothing.</summary>
+    /// <summary>The names that a member uses, except its own parameters. Initializers are skipped, because they capture nothing.</summary>
     private static IEnumerable<string> NamesUsedBy(MemberDeclarationSyntax member)
     {
         SyntaxNode[] nodes = member is BaseFieldDeclarationSyntax
