@@ -10,13 +10,13 @@ public static class Eventually
     private const int FirstInterval = 10;
     private const int LongestInterval = 100;
 
-    /// <summary>Polls until a condition holds. <paramref name="excuse"/> supplies the message for a timeout.</summary>
-    /// <exception cref="TimeoutException">The condition did not hold within <paramref name="patience"/>.</exception>
+    /// <summary>Polls until a condition holds. <paramref name="describe"/> supplies the message for a timeout.</summary>
+    /// <exception cref="TimeoutException">The condition did not hold within <paramref name="timeout"/>.</exception>
     public static async Task HoldsAsync(
-        Func<Task<bool>> condition, TimeSpan patience, Func<string> excuse, CancellationToken cancellationToken = default)
+        Func<Task<bool>> condition, TimeSpan timeout, Func<string> describe, CancellationToken cancellationToken = default)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(patience);
+        deadline.CancelAfter(timeout);
         for (int interval = FirstInterval; ; interval = Math.Min(interval + FirstInterval, LongestInterval))
         {
             // Read before the condition, so that a check delayed past the deadline is followed by one more check.
@@ -26,23 +26,23 @@ public static class Eventually
             if (isLast)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw new TimeoutException($"Not within {patience}: {excuse()}");
+                throw new TimeoutException($"Not within {timeout}: {describe()}");
             }
 
             await Task.Delay(interval, cancellationToken);
         }
     }
 
-    /// <summary>Polls until a condition holds. <paramref name="excuse"/> supplies the message for a timeout.</summary>
-    /// <exception cref="TimeoutException">The condition did not hold within <paramref name="patience"/>.</exception>
+    /// <summary>Polls until a condition holds. <paramref name="describe"/> supplies the message for a timeout.</summary>
+    /// <exception cref="TimeoutException">The condition did not hold within <paramref name="timeout"/>.</exception>
     public static Task HoldsAsync(
-        Func<bool> condition, TimeSpan patience, Func<string> excuse, CancellationToken cancellationToken = default) =>
-        HoldsAsync(() => Task.FromResult(condition()), patience, excuse, cancellationToken);
+        Func<bool> condition, TimeSpan timeout, Func<string> describe, CancellationToken cancellationToken = default) =>
+        HoldsAsync(() => Task.FromResult(condition()), timeout, describe, cancellationToken);
 
     /// <summary>Polls until a condition holds, for at most <see cref="Hang.Limit"/> and until the test is cancelled.</summary>
-    public static Task HoldsAsync(Func<Task<bool>> condition, Func<string> excuse) =>
-        HoldsAsync(condition, Hang.Limit, excuse, CurrentTest.Cancellation);
+    public static Task HoldsAsync(Func<Task<bool>> condition, Func<string> describe) =>
+        HoldsAsync(condition, Hang.Limit, describe, CurrentTest.Cancellation);
 
     /// <inheritdoc cref="HoldsAsync(Func{Task{bool}}, Func{string})"/>
-    public static Task HoldsAsync(Func<bool> condition, Func<string> excuse) => HoldsAsync(() => Task.FromResult(condition()), excuse);
+    public static Task HoldsAsync(Func<bool> condition, Func<string> describe) => HoldsAsync(() => Task.FromResult(condition()), describe);
 }

@@ -6,18 +6,18 @@ namespace Coordination.Testing;
 public static class LeadershipTransfer
 {
     /// <summary>Makes a member the leader. It retries, because one slow fsync can make the ensemble reject a transfer.</summary>
-    /// <exception cref="TimeoutException">The member did not become the leader within <paramref name="patience"/>.</exception>
+    /// <exception cref="TimeoutException">The member did not become the leader within <paramref name="timeout"/>.</exception>
     public static async Task GiveLeadershipAsync(
-        this EmbeddedEnsemble ensemble, long successor, TimeSpan patience, CancellationToken cancellationToken)
+        this EmbeddedEnsemble ensemble, long successor, TimeSpan timeout, CancellationToken cancellationToken)
     {
         string refusal = "somebody else leads";
-        await Eventually.HoldsAsync(IsGivenAsync, patience, () => refusal, cancellationToken);
+        await Eventually.HoldsAsync(IsGivenAsync, timeout, () => refusal, cancellationToken);
 
         async Task<bool> IsGivenAsync()
         {
             try
             {
-                await ensemble.TransferLeadershipAsync(successor, cancellationToken).AsTask().WaitAsync(patience, cancellationToken);
+                await ensemble.TransferLeadershipAsync(successor, cancellationToken).AsTask().WaitAsync(timeout, cancellationToken);
             }
             catch (InvalidOperationException e)
             {
