@@ -7,14 +7,14 @@ namespace Coordination.Testing;
 /// <summary>Which way a frame travels.</summary>
 public enum FrameDirection
 {
-    /// <summary>Requests.</summary>
+    /// <summary>From the client to the server: requests.</summary>
     ToServer,
 
-    /// <summary>Replies and notifications.</summary>
+    /// <summary>From the server to the client: replies and notifications.</summary>
     ToClient,
 }
 
-/// <summary>What happens to a frame.</summary>
+/// <summary>The proxy's action for a frame.</summary>
 public enum FrameVerdict
 {
     /// <summary>The frame is forwarded.</summary>
@@ -30,12 +30,14 @@ public enum FrameVerdict
     ForwardThenCut,
 }
 
-/// <summary>A frame that is passing through the proxy.</summary>
-/// <param name="Connection">Number of the connection, from 1.</param>
-/// <param name="Direction">Its direction.</param>
-/// <param name="Number">Number of the frame in its connection and direction, from 1; the handshake is 1.</param>
-/// <param name="Body">The frame without its length prefix. Valid only during the call.</param>
+/// <summary>
+/// A frame that is passing through the proxy. Connections are numbered from 1, and so are the frames of each connection and direction,
+/// starting with the handshake. The body has no length prefix and is valid only during the filter call.
+/// </summary>
 public readonly record struct ProxiedFrame(int Connection, FrameDirection Direction, int Number, ReadOnlyMemory<byte> Body);
+
+/// <summary>Forwards the bytes of one direction. The proxy closes the connection when either direction returns.</summary>
+public delegate Task ByteRelay(Socket from, Socket to, FrameDirection direction, CancellationToken cancellationToken);
 
 /// <summary>
 /// A TCP proxy on a loopback port that injects network faults. A black hole withholds data and the end of the stream until it is healed,
@@ -46,13 +48,13 @@ public sealed class FaultProxy : IAsyncDisposable
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<int, FaultLink> _links = new();
-    private readonly IPEndPoint _target;
     private readonly Task _accepting;
     private int _accepted;
 
-    private FaultProxy(IPEndPoint target)
+    private FaultProxy(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay>? createRelay)
     {
-        _target = target;
+        Connect = connect;
+        CreateRelay = createRelay;
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen(512);
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
@@ -83,6 +85,10 @@ public sealed class FaultProxy : IAsyncDisposable
     /// <summary>Whether new connections are reset at once.</summary>
     public bool RefusesConnections { get; set; }
 
+    internal Func<CancellationToken, Task<Socket>> Connect { get; }
+
+    internal Func<ByteRelay>? CreateRelay { get; }
+
     internal Gate ToServerGate { get; } = new();
 
     internal Gate ToClientGate { get; } = new();
@@ -90,7 +96,35 @@ public sealed class FaultProxy : IAsyncDisposable
     internal CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Starts a proxy for the server at the given host and port.</summary>
-    public static FaultProxy Start(string connectionString) => new(IPEndPoint.Parse(connectionString));
+    public static FaultProxy Start(string connectionString)
+    {
+        var target = IPEndPoint.Parse(connectionString);
+        return new(token => ConnectAsync(target, token), createRelay: null);
+    }
+
+    /// <summary>
+    /// Starts a proxy that forwards bytes instead of frames, with one relay for each connection. Filters, delays and black holes do not
+    /// apply to those bytes.
+    /// </summary>
+    public static FaultProxy Start(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay> createRelay) => new(connect, createRelay);
+
+    /// <summary>Opens a connection to the server behind a proxy.</summary>
+    public static async Task<Socket> ConnectAsync(IPEndPoint target, CancellationToken cancellationToken, int? receiveBuffer = null)
+    {
+        Socket server = new(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            if (receiveBuffer is { } size)
+                server.ReceiveBufferSize = size;
+            await server.ConnectAsync(target, cancellationToken);
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Resets all open connections.</summary>
     public void CutAll()
@@ -116,11 +150,10 @@ public sealed class FaultProxy : IAsyncDisposable
         ToClientGate.Open();
     }
 
-    /// <summary>Applies a verdict to the n-th frame from now, over all connections, and forwards all others.</summary>
-    /// <param name="direction">The direction counted.</param>
-    /// <param name="count">1 for the next frame.</param>
-    /// <param name="verdict">What happens to it.</param>
-    /// <returns>A task that completes when the verdict has been chosen for that frame.</returns>
+    /// <summary>
+    /// Applies a verdict to the n-th frame from now in one direction, counted over all connections, and forwards all other frames. The task
+    /// completes when that frame arrives.
+    /// </summary>
     public Task OnFrame(FrameDirection direction, int count, FrameVerdict verdict)
     {
         int left = count;
@@ -170,11 +203,11 @@ public sealed class FaultProxy : IAsyncDisposable
 
             var link = new FaultLink(this, number, client);
             _links[number] = link;
-            link.Start(_target, () => _links.TryRemove(number, out _));
+            link.Start(() => _links.TryRemove(number, out _));
         }
     }
 
-    /// <summary>Blocks callers while it is closed.</summary>
+    /// <summary>A gate that makes callers wait while it is closed.</summary>
     internal sealed class Gate
     {
         private volatile TaskCompletionSource? _closed;

@@ -59,7 +59,6 @@ public sealed class RawClient : IDisposable
     }
 
     /// <summary>Performs a TLS handshake on the open connection. All later traffic is encrypted.</summary>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">One side refused the other.</exception>
     public async Task BeginTlsAsync(SslClientAuthenticationOptions options)
     {
         SslStream tls = new(new NetworkStream(_socket));
@@ -79,7 +78,28 @@ public sealed class RawClient : IDisposable
         return client;
     }
 
-    /// <summary>Sends the handshake and waits for its answer.</summary>
+    /// <summary>Opens a session as soon as a server serves. <paramref name="describe"/> supplies the message for a timeout.</summary>
+    public static async Task<RawClient> ConnectWhenServingAsync(EndPoint server, int timeoutMilliseconds, Func<string> describe)
+    {
+        RawClient? client = null;
+        await Eventually.HoldsAsync(TryConnectAsync, describe);
+        return client!;
+
+        async Task<bool> TryConnectAsync()
+        {
+            try
+            {
+                client = await ConnectAsync(server, timeoutMilliseconds);
+                return true;
+            }
+            catch (Exception e) when (e is SocketException or IOException)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Sends the session handshake and returns the response.</summary>
     public async Task<ConnectResponse> HandshakeAsync(ConnectRequest request)
     {
         await SendFrameAsync(request);
@@ -136,7 +156,7 @@ public sealed class RawClient : IDisposable
         await SendBytesAsync(_output.WrittenMemory);
     }
 
-    /// <summary>Sends bytes as they are.</summary>
+    /// <summary>Sends raw bytes, without framing.</summary>
     public async Task SendBytesAsync(ReadOnlyMemory<byte> bytes)
     {
         if (_tls is not null)
@@ -226,9 +246,7 @@ public sealed class RawClient : IDisposable
     }
 }
 
-/// <summary>One reply or event: its header, and whatever followed it.</summary>
-/// <param name="Header">xid, zxid and outcome.</param>
-/// <param name="Body">The record's bytes; empty after an error.</param>
+/// <summary>A reply or a watch notification. The body is empty if the header has an error.</summary>
 public sealed record RawReply(ReplyHeader Header, byte[] Body)
 {
     /// <summary>Splits a frame into header and body.</summary>

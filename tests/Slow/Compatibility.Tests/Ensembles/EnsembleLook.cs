@@ -12,27 +12,8 @@ internal static class EnsembleLook
     private const int Window = 100;
 
     /// <summary>Connects to a member as soon as it serves.</summary>
-    public static async Task<RawClient> ConnectAsync(ProgramMember member, int timeout = 40_000)
-    {
-        RawClient? client = null;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                try
-                {
-                    client = await RawClient.ConnectAsync(member.Endpoint, timeout);
-                    return true;
-                }
-                catch (Exception e) when (e is SocketException or IOException)
-                {
-                    return false;
-                }
-            },
-            Hang.Limit,
-            member.ToString,
-            TestContext.Current.CancellationToken);
-        return client!;
-    }
+    public static Task<RawClient> ConnectAsync(ProgramMember member, int timeout = 40_000) =>
+        RawClient.ConnectWhenServingAsync(member.Endpoint, timeout, member.ToString);
 
     /// <summary>Returns 100 bytes that are unique to a path, so that data mixed up between servers is detected.</summary>
     public static byte[] DataOf(string path) => Encoding.UTF8.GetBytes(path.PadLeft(100, '.'));
@@ -151,9 +132,7 @@ internal static class EnsembleLook
                     await WriteOnAsync(own[0]);
                 return isComparable;
             },
-            Hang.Limit,
-            () => $"no transaction has a digest at all members\n{ensemble}",
-            TestContext.Current.CancellationToken);
+            () => $"no transaction has a digest at all members\n{ensemble}");
 
         string[] common = [.. digests[0].Keys.Where(zxid => Array.TrueForAll(digests, one => one.ContainsKey(zxid)))];
         foreach (string zxid in common.Where(zxid => digests.Any(one => one[zxid] != digests[0][zxid])))

@@ -15,8 +15,6 @@ public sealed class NoFalseElectionTests
 
     private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(ProofScale.Of("COORDINATION_LOAD_SECONDS", 2, 2, 600));
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Full_load_mass_expiry_a_snapshot_transfer_and_slow_fsyncs_cause_no_election()
     {
@@ -45,9 +43,9 @@ public sealed class NoFalseElectionTests
     {
         await using ProgramEnsemble ensemble = await StartAsync();
         TimeSpan delay = TimeSpan.FromMilliseconds(100);
-        await using DelayingProxy first = new(ensemble.QuorumPortOf(ensemble.Members[0]), delay);
-        await using DelayingProxy second = new(ensemble.QuorumPortOf(ensemble.Members[1]), delay);
-        await using DelayingProxy third = new(ensemble.QuorumPortOf(ensemble.Members[2]), delay);
+        await using FaultProxy first = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[0]), delay);
+        await using FaultProxy second = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[1]), delay);
+        await using FaultProxy third = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[2]), delay);
         ProgramMember leader = await ensemble.RedirectAsync(
             new() { [ensemble.Members[0]] = first.Port, [ensemble.Members[1]] = second.Port, [ensemble.Members[2]] = third.Port });
         int epoch = await ensemble.WriteAsync(leader);

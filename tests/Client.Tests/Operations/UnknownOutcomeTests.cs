@@ -1,0 +1,89 @@
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Client.Tests;
+
+/// <summary>A write that may have been applied is reported as unknown, never as rejected.</summary>
+public sealed class UnknownOutcomeTests
+{
+    private readonly ObservedTimeProvider _clock = new();
+
+    [Fact]
+    public async Task A_write_with_a_malformed_response_has_an_unknown_outcome()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Task<ZnodeStat> writing = client.SetAsync("/y", default, cancellationToken: Cancellation).AsTask();
+
+        using ScriptedServer.Peer first = await server.AcceptSessionAsync();
+        (RequestHeader set, _) = await first.ReadRequestAsync();
+        await first.ReplyAsync(set.Xid, ErrorCode.Ok);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
+    }
+
+    /// <summary>The write is safe to resend, but if resending is impossible, the first attempt may still have been applied.</summary>
+    [Fact]
+    public async Task A_sent_version_checked_write_that_cannot_reconnect_has_an_unknown_outcome()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(
+            server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromSeconds(2), _clock);
+        Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
+        Task<ZnodeStat> writing;
+        using (ScriptedServer.Peer first = await server.AcceptSessionAsync())
+        {
+            await connecting;
+            writing = client.SetAsync("/y", default, 3, Cancellation).AsTask();
+            await first.ReadRequestAsync();
+        }
+
+        _clock.Advance(client.OperationTimeout);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
+    }
+
+    /// <summary>Callers retry repeatedly during an outage. A search for each attempt would flood the servers when they return.</summary>
+    [Fact]
+    public async Task A_create_that_was_never_sent_is_not_searched_for()
+    {
+        await using CoordinationClient client = TestClient.Create(
+            "127.0.0.1:1", static o => o.OperationTimeout = TimeSpan.FromMilliseconds(200), _clock);
+
+        Task creating = client.CreateAsync("/x", options: new() { SurviveLostReply = true }, cancellationToken: Cancellation).AsTask();
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(() => _clock.AdvanceUntilAsync(creating, client.OperationTimeout));
+
+        Assert.Equal(0, client.PendingGuaranteedDeletes);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.ThrottledOp)]
+    [InlineData(ErrorCode.NotReadOnly)]
+    public async Task A_version_checked_write_whose_retry_is_rejected_has_an_unknown_outcome(ErrorCode refusal)
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Task<ZnodeStat> writing = client.SetAsync("/y", default, 3, Cancellation).AsTask();
+
+        using (ScriptedServer.Peer first = await server.AcceptSessionAsync())
+            await first.ReadRequestAsync();
+        using ScriptedServer.Peer second = await server.AcceptSessionAsync();
+        await second.ReplyAsync((await second.ReadRequestAsync()).Header.Xid, refusal);
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
+    }
+
+    /// <summary>The reconfiguration in progress may be the first attempt of this one.</summary>
+    [Fact]
+    public async Task A_reconfiguration_whose_retry_finds_one_in_progress_has_an_unknown_outcome()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Task<QuorumConfiguration> changing = client.ReconfigureAsync(new() { Leaving = [3], ExpectedVersion = 7 }, Cancellation).AsTask();
+
+        using (ScriptedServer.Peer first = await server.AcceptSessionAsync())
+            await first.ReadRequestAsync();
+        using ScriptedServer.Peer second = await server.AcceptSessionAsync();
+        await second.ReplyAsync((await second.ReadRequestAsync()).Header.Xid, ErrorCode.ReconfigInProgress);
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => changing.WaitAsync(Hang.Limit, Cancellation));
+    }
+}

@@ -1,0 +1,80 @@
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Client.Tests;
+
+/// <summary>A detached session carries no state that the next client could not clean up.</summary>
+public sealed class DetachTests
+{
+    [Fact]
+    public async Task A_session_hold_taken_while_the_detach_is_queued_fails_the_detach()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        using ScriptedServer.Peer peer = await ConnectAsync(client, server);
+        using BusySession busy = await BusySession.OfAsync(client);
+
+        Task<SessionTicket?> detaching = busy.Loop.DetachAsync();
+        using IDisposable hold = client.HoldSession();
+        busy.GoOn();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => detaching.WaitAsync(Hang.Limit, Cancellation));
+        Task<ZnodeStat?> reading = client.ExistsAsync("/x", Cancellation).AsTask();
+        RequestHeader header;
+        while ((header = (await peer.ReadRequestAsync()).Header).Type != OpCode.Exists)
+            await peer.ReplyAsync(header.Xid, ErrorCode.BadVersion);
+        await peer.ReplyAsync(header.Xid, ErrorCode.NoNode);
+        Assert.Null(await reading);
+    }
+
+    [Fact]
+    public async Task A_request_made_after_the_detach_is_not_sent()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        using ScriptedServer.Peer peer = await ConnectAsync(client, server);
+        using BusySession busy = await BusySession.OfAsync(client);
+
+        Task<SessionTicket?> detaching = busy.Loop.DetachAsync();
+        Task creating = client.CreateAsync("/x", cancellationToken: Cancellation).AsTask();
+        busy.GoOn();
+
+        Assert.Equal(77, (await detaching)!.Id);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => creating);
+        await Assert.ThrowsAsync<EndOfStreamException>(peer.ReadRequestAsync);
+    }
+
+    private static async Task<ScriptedServer.Peer> ConnectAsync(CoordinationClient client, ScriptedServer server)
+    {
+        Task connecting = client.ConnectAsync(Cancellation).AsTask();
+        ScriptedServer.Peer peer = await server.AcceptSessionAsync();
+        await connecting;
+        return peer;
+    }
+
+    /// <summary>Blocks the I/O thread, so that the next loop iteration processes everything queued in the meantime together.</summary>
+    private sealed class BusySession : IDisposable
+    {
+        private readonly ManualResetEventSlim _goOn = new();
+
+        public required SessionLoop Loop { get; init; }
+
+        public static async Task<BusySession> OfAsync(CoordinationClient client)
+        {
+            var busy = new BusySession { Loop = (await client.OperationsAsync(Cancellation)).Loop };
+            var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            busy.Loop.Post(() =>
+            {
+                began.SetResult();
+                busy._goOn.Wait(Hang.Limit);
+            });
+            await began.Task;
+            return busy;
+        }
+
+        public void GoOn() => _goOn.Set();
+
+        // The event is not disposed, because the I/O thread may still be waking from it.
+        public void Dispose() => GoOn();
+    }
+}

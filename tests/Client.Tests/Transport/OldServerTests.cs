@@ -1,0 +1,75 @@
+using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
+
+namespace Coordination.Client.Tests;
+
+/// <summary>
+/// Servers that are too old for an operation. Apache's server rejects an unknown operation at once, ahead of earlier requests, and closes
+/// the connection.
+/// </summary>
+public sealed class OldServerTests
+{
+    private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
+
+    [Fact]
+    public async Task An_unsupported_create_reports_the_required_version_and_an_earlier_read_is_retried()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Task<ZnodeStat?> looking = client.ExistsAsync("/x", Cancellation).AsTask();
+        ScriptedServer.Peer old = await server.AcceptSessionAsync();
+        await old.ReadRequestAsync();
+
+        Task<Znode> creating = client.CreateAsync("/y", cancellationToken: Cancellation).AsTask();
+        await old.ReplyAsync((await old.ReadRequestAsync()).Header.Xid, ErrorCode.Unimplemented, zxid: -1);
+        ServerTooOldException refusal = await Assert.ThrowsAsync<ServerTooOldException>(() => creating);
+        old.Dispose();
+        using ScriptedServer.Peer next = await server.AcceptSessionAsync();
+        (RequestHeader again, _) = await next.ReadRequestAsync();
+        await next.ReplyAsync(again.Xid, new ExistsResponse(SomeStat));
+
+        Assert.Equal(new Version(3, 5), refusal.MinimumVersion);
+        Assert.Equal(OpCode.Exists, again.Type);
+        Assert.Equal(SomeStat, await looking);
+    }
+
+    [Fact]
+    public async Task An_unsupported_background_request_is_logged_with_the_servers_address()
+    {
+        var logger = new FakeLogger();
+        await using var server = new ScriptedServer();
+        await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { Logger = logger });
+        Task connecting = client.ConnectAsync(Cancellation).AsTask();
+        using ScriptedServer.Peer old = await server.AcceptSessionAsync();
+        await connecting;
+        var views = new Recorder<ZnodeView>(client.Observe("/x"));
+        await old.ReplyAsync((await old.ReadRequestAsync()).Header.Xid, new GetDataResponse([1], SomeStat));
+        await views.NextAsync();
+
+        views.Dispose();
+        (RequestHeader removal, _) = await old.ReadRequestAsync();
+        await old.ReplyAsync(removal.Xid, ErrorCode.Unimplemented, zxid: -1);
+
+        Assert.Equal(OpCode.RemoveWatches, removal.Type);
+        Assert.Contains(server.ConnectionString, await logger.WaitForAsync("Upgrade it to ZooKeeper 3.5"), StringComparison.Ordinal);
+    }
+
+    /// <summary>Newer servers also reject a time to live unless extended types are enabled.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rejected_time_to_live_suggests_enabling_extended_types(bool survivesLostReply)
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        CreateOptions options = new() { TimeToLive = TimeSpan.FromMinutes(1), SurviveLostReply = survivesLostReply };
+        Task<Znode> creating = client.CreateAsync("/x", default, options, Cancellation).AsTask();
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
+        await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.Unimplemented);
+
+        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => creating);
+
+        Assert.Contains("extendedTypesEnabled", refusal.Message, StringComparison.Ordinal);
+    }
+}

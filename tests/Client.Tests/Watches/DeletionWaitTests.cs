@@ -1,0 +1,32 @@
+using Coordination.Protocol;
+using Coordination.Testing;
+
+namespace Coordination.Client.Tests;
+
+/// <summary>A wait for a deletion refers to the znode that the caller has seen.</summary>
+public sealed class DeletionWaitTests
+{
+    /// <summary>
+    /// A barrier opens and closes again while a waiter arrives, and an earlier waiter's watch delivers the deletion event.
+    /// </summary>
+    [Fact]
+    public async Task A_deletion_event_from_before_the_first_read_does_not_end_the_wait()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Task waiting = client.WaitUntilDeletedAsync("/gate", Cancellation).AsTask();
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
+        (RequestHeader look, _) = await peer.ReadRequestAsync();
+
+        await peer.WriteRawAsync(ScriptedServer.Peer.Frame(
+            new ReplyHeader(WellKnownXid.Notification, -1, ErrorCode.Ok),
+            new WatcherEvent(WatchEventType.NodeDeleted, EventState.SyncConnected, "/gate")));
+        await peer.ReplyAsync(look.Xid, new GetDataResponse([], new(9, 9, 0, 0, 0, 0, 0, 0, 0, 0, 9)));
+
+        (look, _) = await peer.ReadRequestAsync();
+        Assert.Equal(OpCode.GetData, look.Type);
+        Assert.False(waiting.IsCompleted);
+        await peer.ReplyAsync(look.Xid, ErrorCode.NoNode);
+        await waiting.WaitAsync(Hang.Limit, Cancellation);
+    }
+}

@@ -1,0 +1,29 @@
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A user's unit test can lose a lock without waiting for a session timeout.</summary>
+public sealed class ExpiryTests
+{
+    [Fact]
+    public async Task Expiring_a_session_cancels_its_lost_token_and_frees_the_lock_every_time()
+    {
+        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using var other = Frozen.CreateClient(server.ConnectionString);
+        for (int round = 0; round < ProofScale.Of(10, 100, 100); round++)
+        {
+            string path = $"/expiry/{round}";
+            await using var client = Frozen.CreateClient(server.ConnectionString);
+            await using IDistributedLockHandle handle = await client.CreateLock(path).AcquireAsync(cancellationToken: Cancellation);
+
+            Assert.True(await server.ExpireSessionAsync(client.Session.Id, Cancellation));
+
+            await using IDistributedLockHandle? next = await other.CreateLock(path).TryAcquireAsync(TimeSpan.Zero, Cancellation);
+            Assert.NotNull(next);
+            await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+            Assert.True(next.FencingToken > handle.FencingToken);
+        }
+    }
+}
