@@ -47,7 +47,11 @@ internal static class PairedCommand
         using ServerProcess before = KnownServers.Standalone("before", programs[0]);
         using ServerProcess after = KnownServers.Standalone("after", programs[1]);
         ServerProcess[] servers = [before, after];
-        foreach (Cell cell in ComparisonOptions.QuickMatrix)
+        IEnumerable<Cell> cells =
+            from workload in (Workload[])[Workload.Create, Workload.Set, Workload.Get, Workload.Mixed]
+            from width in (int[])[1, 10]
+            select new Cell(workload, width, width, 100);
+        foreach (Cell cell in cells)
         {
             string name = $"standalone {cell.Workload.ToString().ToLowerInvariant()} {cell.Sessions}x{cell.Pipeline}";
             measure(name, side => servers[side].Driver.Drive(cell, duration));
@@ -76,17 +80,12 @@ internal static class PairedCommand
             pairs.Add(first == 0 ? (a, b) : (b, a));
         }
 
-        string Ratio(Func<Sample, double> figure) => Table.Ratio(Median(pairs.Select(pair => figure(pair.After) / figure(pair.Before))));
+        string Ratio(Func<Sample, double> figure) =>
+            Table.Ratio(Trials.MedianOf(pairs.Select(pair => figure(pair.After) / figure(pair.Before))));
         return
         [
-            Table.Number(Median(pairs.Select(static pair => pair.Before.PerSecond))),
+            Table.Number(Trials.MedianOf(pairs.Select(static pair => pair.Before.PerSecond))),
             Ratio(static sample => sample.PerSecond), Ratio(static sample => sample.P50), Ratio(static sample => sample.ServerCpu),
         ];
-    }
-
-    private static double Median(IEnumerable<double> values)
-    {
-        double[] sorted = [.. values.Order()];
-        return sorted[sorted.Length / 2];
     }
 }

@@ -21,12 +21,12 @@ internal static class BackupCommand
     private const string User = "super";
     private const string Password = "bench";
 
-    public static Command Create(string[] typed)
+    public static Command Create()
     {
         var runs = new Option<int>("--runs") { Description = "Number of backups.", DefaultValueFactory = _ => 5 };
         var znodes = new Option<int>("--znodes") { Description = "Znodes to create first.", DefaultValueFactory = _ => 1_000_000 };
-        var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        Option<bool> jit = CommonOptions.Jit();
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("backup", "Measure the longest write during a backup.") { runs, znodes, jit, markdown };
         command.SetAction(async (arguments, _) =>
         {
@@ -35,13 +35,7 @@ internal static class BackupCommand
             (Table table, bool isMet) = await MeasureAsync(arguments.GetValue(runs), arguments.GetValue(znodes));
             table.Show();
             if (arguments.GetValue(markdown))
-            {
-                BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "backup", BenchmarkPage.Section(
-                    string.Join(' ', typed),
-                    $"Server build: {KnownServers.Build}. {arguments.GetValue(runs)} backups of {arguments.GetValue(znodes):N0} znodes.",
-                    table));
-            }
-
+                BenchmarkPage.Replace("backup", $"{arguments.GetValue(runs)} backups of {arguments.GetValue(znodes):N0} znodes.", table);
             return isMet ? 0 : 1;
         });
         return command;

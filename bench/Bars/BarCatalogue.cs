@@ -9,9 +9,6 @@ internal static class BarCatalogue
 {
     private const int Watchers = 1000;
 
-    /// <summary>Memory results vary by only about 1% between runs, and creating a million znodes is slow.</summary>
-    private const int MemoryRuns = 3;
-
     public static IReadOnlyList<BarWork> Works { get; } =
     [
         Load("get 10x10", Workload.Get, 10, 10, 100, BarDemand.Throughput(3), BarDemand.Cpu(0.3)),
@@ -50,11 +47,11 @@ internal static class BarCatalogue
     /// The startup, snapshot and memory measurements, which start their own servers and run after <see cref="Works"/>. Memory comes last,
     /// because it takes longest and other load on the machine does not affect it.
     /// </summary>
-    public static IReadOnlyList<Func<BarSettings, IReadOnlyList<BarRow>>> OnOwnServers { get; } =
+    public static IReadOnlyList<(string Name, Func<int, IReadOnlyList<BarRow>> Measure)> OnOwnServers { get; } =
     [
-        static settings => FootprintCommands.StartRows(FootprintSize.Full, settings.Runs),
-        static settings => SnapshotCommand.Rows(settings.Runs),
-        static settings => FootprintCommands.MemoryRows(FootprintSize.Full, Math.Min(settings.Runs, MemoryRuns)),
+        ("start", StartRun.Measure),
+        ("snapshot", SnapshotRun.Measure),
+        ("memory", static _ => MemoryRun.Measure()),
     ];
 
     private static BarWork Load(

@@ -9,53 +9,44 @@ internal static class BarsCommand
 {
     private const int NotMet = 1;
 
-    public static Command Create(string[] typed)
+    public static Command Create()
     {
-        var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
-        var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 0.8 };
-        var few = new Option<bool>("--few") { Description = "Run a short smoke test. The results are not meaningful." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
-        var only = new Option<string[]>("--only")
-        {
-            Description = "Run only workloads whose names contain one of these words. Skips the startup, snapshot and memory workloads.",
-            AllowMultipleArgumentsPerToken = true,
-            DefaultValueFactory = _ => [],
-        };
-        few.Aliases.Add("--quick");
+        Option<int> runs = CommonOptions.Runs(5);
+        Option<double> seconds = CommonOptions.Seconds(0.8);
+        Option<bool> quick = CommonOptions.Quick();
+        Option<bool> markdown = CommonOptions.Markdown();
+        Option<string[]> only = CommonOptions.Only();
         var command = new Command("bars", "Compare a standalone server with Apache ZooKeeper. Exits with 1 if a target is missed.")
         {
-            runs, seconds, few, markdown, only,
+            runs, seconds, quick, markdown, only,
         };
         command.SetAction(arguments =>
         {
-            bool isFew = arguments.GetValue(few);
+            bool isQuick = arguments.GetValue(quick);
             var settings = new BarSettings(
-                isFew ? 1 : arguments.GetValue(runs),
-                TimeSpan.FromSeconds(isFew ? 0.3 : arguments.GetValue(seconds)),
-                TimeSpan.FromSeconds(isFew ? 0.2 : 0.7),
+                isQuick ? 1 : arguments.GetValue(runs),
+                TimeSpan.FromSeconds(isQuick ? 0.3 : arguments.GetValue(seconds)),
+                TimeSpan.FromSeconds(isQuick ? 0.2 : 0.7),
                 arguments.GetValue(only)!,
-                WithMemory: !isFew);
-            return Run(settings, arguments.GetValue(markdown), string.Join(' ', typed));
+                WithMemory: !isQuick);
+            return Run(settings, arguments.GetValue(markdown));
         });
         return command;
     }
 
-    private static int Run(BarSettings settings, bool writesPage, string typed)
+    private static int Run(BarSettings settings, bool writesPage)
     {
         if (settings.WithMemory)
             KnownServers.UsePublished();
         List<BarRow> rows = [.. new BarRun(settings).Measure()];
-        if (settings.WithMemory && settings.Only.Count == 0)
-            rows.AddRange(BarCatalogue.OnOwnServers.SelectMany(measure => measure(settings)));
+        if (settings.WithMemory)
+            rows.AddRange(BarCatalogue.OnOwnServers.Where(part => settings.Wants(part.Name)).SelectMany(part => part.Measure(settings.Runs)));
         Table table = BarTable.Of(rows);
         table.Show();
         int missed = rows.Count(row => !row.IsMet);
         Console.WriteLine(BarTable.Outcome(missed, rows.Count));
         if (writesPage)
-            BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "bars", Explain(table, settings, typed));
+            BenchmarkPage.Replace("bars", $"Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table);
         return missed == 0 ? 0 : NotMet;
     }
-
-    private static string Explain(Table table, BarSettings settings, string typed) => BenchmarkPage.Section(
-        typed, $"Server build: {KnownServers.Build}. Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table);
 }

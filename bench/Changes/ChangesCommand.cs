@@ -12,15 +12,11 @@ internal static class ChangesCommand
     private const double SingleTarget = 2;
     private const double FullTarget = 12;
 
-    public static Command Create(string[] typed)
+    public static Command Create()
     {
-        var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 7 };
-        var only = new Option<string[]>("--only")
-        {
-            Description = "Measure only the readers whose names contain one of these words.",
-            AllowMultipleArgumentsPerToken = true,
-        };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        Option<int> runs = CommonOptions.Runs(7);
+        Option<string[]> only = CommonOptions.Only();
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("changes", "Measure the cost of a change at two sizes. Exits with 1 if a target is missed.")
         {
             runs, only, markdown,
@@ -31,11 +27,11 @@ internal static class ChangesCommand
                 result.AddError("--runs must be at least 1.");
         });
         command.SetAction((arguments, _) => RunAsync(
-            arguments.GetValue(runs), arguments.GetValue(only) ?? [], arguments.GetValue(markdown), string.Join(' ', typed)));
+            arguments.GetValue(runs), arguments.GetValue(only)!, arguments.GetValue(markdown)));
         return command;
     }
 
-    private static async Task<int> RunAsync(int runs, string[] only, bool writesPage, string typed)
+    private static async Task<int> RunAsync(int runs, string[] only, bool writesPage)
     {
         using ServerProcess server = KnownServers.Ours(KnownServers.OurName, []);
         var table = new Table(
@@ -57,11 +53,7 @@ internal static class ChangesCommand
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(BarTable.Outcome(missed, met.Count));
         if (writesPage)
-        {
-            FormattableString conditions = $"Medians of {runs * SinglesPerRun} single changes and {runs} full changes.";
-            BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "changes", BenchmarkPage.Section(typed, conditions, table));
-        }
-
+            BenchmarkPage.Replace("changes", $"Medians of {runs * SinglesPerRun} single changes and {runs} full changes.", table);
         return missed == 0 ? 0 : 1;
     }
 

@@ -9,12 +9,12 @@ internal static class ClientCommand
 {
     private const int NotMet = 1;
 
-    public static Command Create(string[] typed)
+    public static Command Create()
     {
-        var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
-        var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 2 };
-        var quick = new Option<bool>("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        Option<int> runs = CommonOptions.Runs(5);
+        Option<double> seconds = CommonOptions.Seconds(2);
+        Option<bool> quick = CommonOptions.Quick();
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("client", "Compare the SDK with Curator and the Java client. Exits with 1 if a target is missed.")
         {
             runs, seconds, quick, markdown,
@@ -32,13 +32,13 @@ internal static class ClientCommand
                 isQuick ? 1 : arguments.GetValue(runs),
                 TimeSpan.FromSeconds(isQuick ? 0.2 : arguments.GetValue(seconds)),
                 isQuick ? TimeSpan.Zero : TimeSpan.FromSeconds(5));
-            int missed = Run(settings, arguments.GetValue(markdown), string.Join(' ', typed));
+            int missed = Run(settings, arguments.GetValue(markdown));
             return missed == 0 || isQuick ? 0 : NotMet;
         });
         return command;
     }
 
-    /// <summary>The command line of <see cref="OurPeer"/>.</summary>
+    /// <summary>Creates the hidden command that runs <see cref="OurPeer"/>.</summary>
     public static Command Peer()
     {
         var command = new Command("client-peer", "Run the .NET client process. Used by the client command.") { Hidden = true };
@@ -46,7 +46,7 @@ internal static class ClientCommand
         return command;
     }
 
-    private static int Run(ClientSettings settings, bool writesPage, string typed)
+    private static int Run(ClientSettings settings, bool writesPage)
     {
         IReadOnlyList<BarRow> rows = new ClientRun(settings).Measure();
         Table table = BarTable.Beside("Java", rows, "Clients (medians)");
@@ -54,15 +54,7 @@ internal static class ClientCommand
         int missed = rows.Count(static row => !row.IsMet);
         Console.WriteLine(BarTable.Outcome(missed, rows.Count));
         if (writesPage)
-            BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "client", Explain(table, settings, typed));
+            BenchmarkPage.Replace("client", $"Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table);
         return missed;
     }
-
-    private static string Explain(Table table, ClientSettings settings, string typed) => BenchmarkPage.Section(
-        typed,
-        $"""
-        Server build: {KnownServers.Build}. Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.
-        Five-minute load average at the end of the run: {File.ReadAllText("/proc/loadavg").Split(' ')[1]}.
-        """,
-        table);
 }

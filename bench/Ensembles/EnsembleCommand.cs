@@ -10,23 +10,18 @@ internal static class EnsembleCommand
     private const int NotMet = 1;
     private const int MostAttempts = 3;
 
-    public static Command Create(string[] typed)
+    public static Command Create()
     {
-        var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
-        var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 1 };
+        Option<int> runs = CommonOptions.Runs(5);
+        Option<double> seconds = CommonOptions.Seconds(1);
         var kills = new Option<int>("--kills") { Description = "Number of times to kill the leader.", DefaultValueFactory = _ => 30 };
         var stops = new Option<int>("--stops") { Description = "Number of SIGSTOPs of the leader.", DefaultValueFactory = _ => 3 };
         var restarts = new Option<int>("--restarts") { Description = "Number of rolling restarts.", DefaultValueFactory = _ => 10 };
-        var quick = new Option<bool>("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
+        Option<bool> quick = CommonOptions.Quick();
         var onlyOurs = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
         var quorumTls = new Option<bool>("--quorum-tls") { Description = "Measure write throughput with TLS between members instead." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
-        var only = new Option<string[]>("--only")
-        {
-            Description = "Run only workloads whose names contain one of these words.",
-            AllowMultipleArgumentsPerToken = true,
-            DefaultValueFactory = _ => [],
-        };
+        Option<bool> markdown = CommonOptions.Markdown();
+        Option<string[]> only = CommonOptions.Only();
         var command = new Command("ensemble", "Compare a three-server ensemble with Apache ZooKeeper. Exits with 1 if a target is missed.")
         {
             runs, seconds, kills, stops, restarts, quick, onlyOurs, quorumTls, markdown, only,
@@ -49,14 +44,14 @@ internal static class EnsembleCommand
             if (!isQuick)
                 KnownServers.UsePublished();
             bool areMet = arguments.GetValue(quorumTls)
-                ? QuorumTlsRun.Run(settings, arguments.GetValue(markdown), string.Join(' ', typed))
-                : Run(settings, arguments.GetValue(markdown), string.Join(' ', typed));
+                ? QuorumTlsRun.Run(settings, arguments.GetValue(markdown))
+                : Run(settings, arguments.GetValue(markdown));
             return areMet || isQuick ? 0 : NotMet;
         });
         return command;
     }
 
-    private static bool Run(EnsembleSettings settings, bool writesPage, string typed)
+    private static bool Run(EnsembleSettings settings, bool writesPage)
     {
         (EnsembleRun run, IReadOnlyList<BarRow> measured) = Measure(settings);
         IReadOnlyList<BarRow> rows = [.. measured.Where(static row => !double.IsNaN(row.Ours))];
@@ -65,7 +60,16 @@ internal static class EnsembleCommand
         int missed = rows.Count(static row => !row.IsMet);
         Console.WriteLine(BarTable.Outcome(missed, rows.Count));
         if (writesPage)
-            BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "ensemble", Explain(table, run, settings, typed));
+        {
+            BenchmarkPage.Replace(
+                "ensemble",
+                $"""
+                Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.
+                The lower bound is one `fdatasync` ({run.Floor.Sync:0} µs) plus two loopback round trips ({run.Floor.RoundTrip:0} µs each).
+                """,
+                table);
+        }
+
         return missed == 0;
     }
 
@@ -84,12 +88,4 @@ internal static class EnsembleCommand
             }
         }
     }
-
-    private static string Explain(Table table, EnsembleRun run, EnsembleSettings settings, string typed) => BenchmarkPage.Section(
-        typed,
-        $"""
-        Server build: {KnownServers.Build}. Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.
-        The lower bound is one `fdatasync` ({run.Floor.Sync:0} µs) plus two loopback round trips ({run.Floor.RoundTrip:0} µs each).
-        """,
-        table);
 }

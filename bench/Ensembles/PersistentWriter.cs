@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -21,7 +20,6 @@ internal sealed class PersistentWriter : IDisposable
     private readonly WriteRecord _record;
     private readonly Thread _thread;
     private readonly byte[] _set = RequestFrames.Frame(OpCode.SetData, new SetDataRequest("/", new byte[100], -1), 1);
-    private readonly byte[] _length = new byte[sizeof(int)];
     private volatile Socket? _socket;
     private volatile bool _isOver;
     private long _session;
@@ -49,12 +47,12 @@ internal sealed class PersistentWriter : IDisposable
         {
             try
             {
-                using Socket socket = Connect();
+                using NetworkStream stream = Connect();
                 while (!_isOver)
                 {
                     long sentAt = Stopwatch.GetTimestamp();
-                    socket.Send(_set);
-                    if (new JuteReader(Receive(socket)).Read<ReplyHeader>().Error != ErrorCode.Ok)
+                    stream.Write(_set);
+                    if (new JuteReader(ControlConnection.ReadFrame(stream)).Read<ReplyHeader>().Error != ErrorCode.Ok)
                         break;
                     _record.Succeeded(sentAt);
                     Thread.Sleep(PauseAfterSuccess);
@@ -70,47 +68,29 @@ internal sealed class PersistentWriter : IDisposable
     }
 
     // A server that is about to stop serving may accept a connection and never respond, so the timeout starts short.
-    private Socket Connect()
+    private NetworkStream Connect()
     {
         var socket = new Socket(_server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = _patience };
         _socket = socket;
         try
         {
             socket.Connect(_server);
-            socket.Send(RequestFrames.Handshake(30_000, _session, _password));
-            ConnectResponse response = new JuteReader(Receive(socket)).Read<ConnectResponse>();
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            stream.Write(RequestFrames.Handshake(30_000, _session, _password));
+            ConnectResponse response = new JuteReader(ControlConnection.ReadFrame(stream)).Read<ConnectResponse>();
             bool isGranted = response.TimeoutMilliseconds > 0;
             _session = isGranted ? response.SessionId : 0;
             _password = isGranted ? response.Password! : new byte[16];
             _patience = FirstPatience;
             socket.ReceiveTimeout = 0;
-            return isGranted ? socket : throw new IOException("The session has ended.");
+            return isGranted ? stream : throw new IOException("The session has ended.");
         }
         catch (Exception error)
         {
-            if (error is SocketException { SocketErrorCode: SocketError.WouldBlock or SocketError.TimedOut })
+            if (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.WouldBlock or SocketError.TimedOut })
                 _patience = Math.Min(2 * _patience, LastPatience);
             socket.Dispose();
             throw;
-        }
-    }
-
-    private byte[] Receive(Socket socket)
-    {
-        Fill(socket, _length);
-        byte[] frame = new byte[BinaryPrimitives.ReadInt32BigEndian(_length)];
-        Fill(socket, frame);
-        return frame;
-    }
-
-    private static void Fill(Socket socket, Span<byte> target)
-    {
-        while (!target.IsEmpty)
-        {
-            int count = socket.Receive(target);
-            if (count == 0)
-                throw new IOException("The server closed the connection.");
-            target = target[count..];
         }
     }
 }

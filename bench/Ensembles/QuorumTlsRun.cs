@@ -17,7 +17,7 @@ internal static class QuorumTlsRun
     private static readonly string[] Writes = ["create 10x10", "set 10x10", "create 10x100", "set 10x100"];
 
     /// <returns>Whether all measured targets are met.</returns>
-    public static bool Run(EnsembleSettings settings, bool writesPage, string typed)
+    public static bool Run(EnsembleSettings settings, bool writesPage)
     {
         EnsembleWork[] works = [.. EnsembleCatalogue.Works.Where(work => Writes.Contains(work.Name) && settings.Wants(work.Name))];
         Dictionary<(string Ensemble, string Work), Samples> samples = Measure(settings, works);
@@ -44,11 +44,7 @@ internal static class QuorumTlsRun
         table.Show();
         Console.WriteLine(BarTable.Outcome(outcomes.Count(static isMet => !isMet), outcomes.Count));
         if (writesPage)
-        {
-            BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "quorum-tls", BenchmarkPage.Section(
-                typed, $"Server build: {KnownServers.Build}. Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table));
-        }
-
+            BenchmarkPage.Replace("quorum-tls", $"Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table);
         return !outcomes.Contains(false);
     }
 

@@ -23,8 +23,9 @@ internal sealed class BulkSession : IDisposable
     {
         _socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         _socket.Connect(server);
-        ControlConnection.Handshake(_socket, LongestTimeout);
         _socket.ReceiveTimeout = 60_000;
+        using var stream = new NetworkStream(_socket, ownsSocket: false);
+        ControlConnection.Handshake(stream, LongestTimeout);
     }
 
     public void Create(string path, byte[] data) => Add(OpCode.Create, new CreateRequest(path, data, [.. Acl.Open], CreateMode.Persistent));
@@ -40,7 +41,7 @@ internal sealed class BulkSession : IDisposable
         Finish();
     }
 
-    /// <summary>Sends what is left and waits for all replies.</summary>
+    /// <summary>Sends the remaining requests and waits for all replies.</summary>
     public void Finish()
     {
         _socket.Send(_batch.WrittenSpan);
@@ -94,7 +95,7 @@ internal sealed class BulkSession : IDisposable
     {
         var reader = new JuteReader(reply);
         ErrorCode error = reader.Read<ReplyHeader>().Error;
-        if (error is not (ErrorCode.Ok or ErrorCode.NoNode))
-            throw new IOException($"The server answered {error}.");
+        if (error != ErrorCode.Ok)
+            throw new IOException($"The server returned {error}.");
     }
 }

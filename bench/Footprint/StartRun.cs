@@ -4,65 +4,36 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Footprint;
 
 /// <summary>Measures the time from starting a server until it grants a session, on an empty directory and on a large tree.</summary>
-internal sealed class StartRun(int znodes, int runs)
+internal static class StartRun
 {
-    public IReadOnlyList<BarRow> Measure()
-    {
-        Console.Error.WriteLine("cold start");
-        List<double> ours = [], apache = [];
-        for (int run = 0; run < runs; run++)
-        {
-            ours.Add(ColdStart(static () => KnownServers.Ours(KnownServers.OurName, [])));
-            if (KnownServers.ApacheIsInstalled)
-                apache.Add(ColdStart(KnownServers.Apache));
-        }
+    private const int Znodes = 1_000_000;
 
-        string restart = $"restart with {znodes:#,0} znodes";
-        Console.Error.WriteLine(restart);
-        return
-        [
-            Row("cold start to the first response", ours, apache, 1),
-            Row(
-                restart,
-                Restarts(static () => KnownServers.Ours(KnownServers.OurName, [])),
-                KnownServers.ApacheIsInstalled ? Restarts(KnownServers.Apache) : [],
-                0.35),
-        ];
-    }
+    public static IReadOnlyList<BarRow> Measure(int runs) =>
+    [
+        Row("cold start to the first response", 1, start => ColdStarts(start, runs)),
+        Row("restart with 1,000,000 znodes", 0.35, start => Restarts(start, runs)),
+    ];
 
-    private static double ColdStart(Func<ServerProcess> start)
+    private static double ColdStarts(Func<ServerProcess> start, int runs) => Trials.MedianOf(Enumerable.Range(0, runs).Select(_ =>
     {
         using ServerProcess server = start();
-        return server.TimeToAnswer.TotalSeconds;
-    }
+        return server.TimeToAnswer.TotalMilliseconds;
+    }));
 
-    private List<double> Restarts(Func<ServerProcess> start)
+    private static double Restarts(Func<ServerProcess> start, int runs)
     {
         using ServerProcess server = start();
-        Filling.OneParent(server.EndPoint, znodes);
-        List<double> seconds = [];
-        for (int run = 0; run < runs; run++)
-        {
-            server.Restart();
-            seconds.Add(server.TimeToAnswer.TotalSeconds);
-        }
-
-        return seconds;
+        Filling.OneParent(server.EndPoint, Znodes);
+        return Trials.MedianOf(Enumerable.Range(0, runs).Select(_ => server.Restart().TotalMilliseconds));
     }
 
-    private static BarRow Row(string work, List<double> ours, List<double> apache, double bar) => new()
+    private static BarRow Row(string work, double bar, Func<Func<ServerProcess>, double> measure) => new()
     {
         Work = work,
-        Figure = "s",
-        Ours = Median(ours),
-        Apache = apache.Count == 0 ? double.NaN : Median(apache),
+        Figure = "ms",
+        Ours = measure(static () => KnownServers.Ours(KnownServers.OurName, [])),
+        Apache = KnownServers.ApacheIsInstalled ? measure(static () => KnownServers.Apache()) : double.NaN,
         Kind = BarKind.AtMostTimesApache,
         Bar = bar,
     };
-
-    private static double Median(List<double> values)
-    {
-        values.Sort();
-        return values[values.Count / 2];
-    }
 }

@@ -8,22 +8,23 @@ namespace Coordination.Bench.Load;
 /// <summary>A blocking session for setup and checks. Its requests are not measured.</summary>
 internal sealed class ControlConnection : IDisposable
 {
-    private readonly Socket _socket;
+    private readonly NetworkStream _stream;
     private int _xid;
 
-    private ControlConnection(Socket socket) => _socket = socket;
+    private ControlConnection(NetworkStream stream) => _stream = stream;
 
     /// <param name="server">The server's address.</param>
     /// <param name="patience">The timeout for the handshake, in milliseconds.</param>
     public static ControlConnection Open(IPEndPoint server, int patience = 10_000)
     {
-        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = patience };
         try
         {
             socket.Connect(server);
-            Handshake(socket, timeoutMilliseconds: 30_000, patience);
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            Handshake(stream, timeoutMilliseconds: 30_000);
             socket.ReceiveTimeout = 10_000;
-            return new ControlConnection(socket);
+            return new ControlConnection(stream);
         }
         catch
         {
@@ -33,11 +34,10 @@ internal sealed class ControlConnection : IDisposable
     }
 
     /// <summary>Opens a session, and throws if the server refuses.</summary>
-    public static void Handshake(Socket socket, int timeoutMilliseconds, int patience = 10_000)
+    public static void Handshake(Stream stream, int timeoutMilliseconds)
     {
-        socket.ReceiveTimeout = patience;
-        socket.Send(RequestFrames.Handshake(timeoutMilliseconds));
-        var reader = new JuteReader(ReadFrame(socket));
+        stream.Write(RequestFrames.Handshake(timeoutMilliseconds));
+        var reader = new JuteReader(ReadFrame(stream));
         ConnectResponse response = reader.Read<ConnectResponse>();
         if (response.TimeoutMilliseconds <= 0)
             throw new IOException("The server refused a session.");
@@ -53,42 +53,29 @@ internal sealed class ControlConnection : IDisposable
             throw new IOException($"Could not create {path}: {created}.");
     }
 
-    public void Delete(string path) => _ = Call(OpCode.Delete, new DeleteRequest(path, -1));
-
     /// <summary>Waits until the server has applied all earlier writes.</summary>
     public void Sync() => _ = Call(OpCode.Sync, new SyncRequest("/"));
 
     public void Dispose()
     {
         _ = Call(OpCode.CloseSession, default(EmptyRecord));
-        _socket.Dispose();
+        _stream.Dispose();
     }
 
     private ErrorCode Call<T>(OpCode operation, in T record)
         where T : IJuteRecord<T>
     {
-        _socket.Send(RequestFrames.Frame(operation, record, ++_xid));
-        var reader = new JuteReader(ReadFrame(_socket));
+        _stream.Write(RequestFrames.Frame(operation, record, ++_xid));
+        var reader = new JuteReader(ReadFrame(_stream));
         return reader.Read<ReplyHeader>().Error;
     }
 
-    private static byte[] ReadFrame(Socket socket)
+    public static byte[] ReadFrame(Stream stream)
     {
-        byte[] length = new byte[sizeof(int)];
-        Fill(socket, length);
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        stream.ReadExactly(length);
         byte[] frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
-        Fill(socket, frame);
+        stream.ReadExactly(frame);
         return frame;
-    }
-
-    private static void Fill(Socket socket, Span<byte> target)
-    {
-        while (!target.IsEmpty)
-        {
-            int count = socket.Receive(target);
-            if (count == 0)
-                throw new IOException("The server closed the connection.");
-            target = target[count..];
-        }
     }
 }

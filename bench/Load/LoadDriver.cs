@@ -26,16 +26,6 @@ internal sealed class LoadDriver(LoadTarget target)
         target.Settle();
     }
 
-    /// <summary>Creates the children that the list workload reads.</summary>
-    public void PrepareList(int children)
-    {
-        using ControlConnection control = ControlConnection.Open(target.Of(0));
-        control.Put("/bench", []);
-        control.Put(RequestFrames.ListParent, []);
-        for (int i = 0; i < children; i++)
-            control.Put($"{RequestFrames.ListParent}/child-{i:D4}", []);
-    }
-
     public Sample Drive(Cell cell, TimeSpan duration)
     {
         LoadSession[] sessions = Open(cell);
@@ -45,35 +35,20 @@ internal sealed class LoadDriver(LoadTarget target)
             foreach (LoadSession session in sessions)
                 session.Serial = 0;
 
-            ProcessUsage before = target.Usage();
-            TimeSpan ownBefore = Environment.CpuUsage.TotalTime;
-            long startedAt = Stopwatch.GetTimestamp();
+            var meter = new SampleMeter(target);
             LatencyHistogram latency = new();
             if (cell.Sessions == 1)
                 OneAfterTheOther(sessions, cell, duration, latency);
             else
                 Run(sessions, cell, duration, long.MaxValue, latency);
-            double seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-            ProcessUsage after = target.Usage();
-            double ownCpu = (Environment.CpuUsage.TotalTime - ownBefore).TotalSeconds;
+            Sample sample = meter.Finish(latency);
 
             long errors = sessions.Sum(session => session.Errors);
             if (errors > 0)
                 throw new IOException($"{errors} of {latency.Count} requests failed in {cell}.");
             if (cell.Workload == Workload.Create)
                 RemoveCreated(sessions, cell);
-            return new Sample
-            {
-                Operations = latency.Count,
-                Seconds = seconds,
-                P50 = latency.Percentile(0.50),
-                P99 = latency.Percentile(0.99),
-                P999 = latency.Percentile(0.999),
-                ServerCpu = (after.CpuSeconds - before.CpuSeconds) * 1e6 / latency.Count,
-                Switches = (double)(after.ContextSwitches - before.ContextSwitches) / latency.Count,
-                GeneratorLoad = ownCpu / seconds,
-                ResidentBytes = after.ResidentBytes,
-            };
+            return sample;
         }
         finally
         {
@@ -88,21 +63,11 @@ internal sealed class LoadDriver(LoadTarget target)
         LoadSession[] sessions = Open(cell);
         try
         {
-            long startedAt = Stopwatch.GetTimestamp();
-            LatencyHistogram latency = Run(sessions, cell, TimeSpan.FromMinutes(5), requests / sessions.Length);
-            double seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-            ProcessUsage after = target.Usage();
+            var meter = new SampleMeter(target);
+            Sample sample = meter.Finish(Run(sessions, cell, TimeSpan.FromMinutes(5), requests / sessions.Length));
             if (cell.Workload == Workload.Create)
                 RemoveCreated(sessions, cell);
-            return new Sample
-            {
-                Operations = latency.Count,
-                Seconds = seconds,
-                P50 = latency.Percentile(0.50),
-                P99 = latency.Percentile(0.99),
-                P999 = latency.Percentile(0.999),
-                ResidentBytes = after.ResidentBytes,
-            };
+            return sample;
         }
         finally
         {

@@ -45,9 +45,10 @@ internal sealed unsafe class LoadSession : IDisposable
 
     public static LoadSession Open(IPEndPoint server, RequestFrames frames, int pipeline)
     {
-        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000 };
         socket.Connect(server);
-        ControlConnection.Handshake(socket, timeoutMilliseconds: 30_000);
+        using (var stream = new NetworkStream(socket, ownsSocket: false))
+            ControlConnection.Handshake(stream, timeoutMilliseconds: 30_000);
         socket.Blocking = false;
         return new LoadSession(socket, frames, pipeline);
     }

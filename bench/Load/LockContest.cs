@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Coordination.Bench.Native;
 
@@ -48,10 +47,7 @@ internal sealed class LockContest(LoadTarget target)
         for (int i = 0; i < contenders.Length; i++)
             epoll.Watch(contenders[i].Descriptor, i);
 
-        ProcessUsage before = target.Usage();
-        TimeSpan ownBefore = Environment.CpuUsage.TotalTime;
-        long startedAt = Stopwatch.GetTimestamp();
-        long deadline = startedAt + (long)(duration.TotalSeconds * Stopwatch.Frequency);
+        var meter = new SampleMeter(target);
         foreach (LockContender contender in contenders)
             contender.Begin();
 
@@ -62,7 +58,7 @@ internal sealed class LockContest(LoadTarget target)
             int count = epoll.Wait(ready, 20_000);
             if (count == 0)
                 throw new TimeoutException("No contender acquired the lock for 20 s.");
-            bool mayContinue = Stopwatch.GetTimestamp() < deadline;
+            bool mayContinue = meter.Elapsed < duration;
             for (int i = 0; i < count; i++)
             {
                 if (contenders[ready[i]].React(latency, mayContinue))
@@ -70,18 +66,6 @@ internal sealed class LockContest(LoadTarget target)
             }
         }
 
-        double seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-        ProcessUsage after = target.Usage();
-        return new Sample
-        {
-            Operations = latency.Count,
-            Seconds = seconds,
-            P50 = latency.Percentile(0.50),
-            P99 = latency.Percentile(0.99),
-            P999 = latency.Percentile(0.999),
-            ServerCpu = (after.CpuSeconds - before.CpuSeconds) * 1e6 / latency.Count,
-            GeneratorLoad = (Environment.CpuUsage.TotalTime - ownBefore).TotalSeconds / seconds,
-            ResidentBytes = after.ResidentBytes,
-        };
+        return meter.Finish(latency);
     }
 }

@@ -28,10 +28,7 @@ internal sealed class SessionChurn(LoadTarget target)
         var latency = new LatencyHistogram();
         using var epoll = new Epoll();
         var visits = new Visit[concurrency];
-        ProcessUsage before = target.Usage();
-        TimeSpan ownBefore = Environment.CpuUsage.TotalTime;
-        long startedAt = Stopwatch.GetTimestamp();
-        long deadline = startedAt + (long)(duration.TotalSeconds * Stopwatch.Frequency);
+        var meter = new SampleMeter(target);
         for (int i = 0; i < concurrency; i++)
             visits[i] = Begin(epoll, i);
 
@@ -50,14 +47,14 @@ internal sealed class SessionChurn(LoadTarget target)
 
                 latency.Record((long)Stopwatch.GetElapsedTime(visits[slot].StartedAt).TotalNanoseconds);
                 _ = Libc.Close(visits[slot].Descriptor);
-                if (Stopwatch.GetTimestamp() < deadline)
+                if (meter.Elapsed < duration)
                     visits[slot] = Begin(epoll, slot);
                 else
                     open--;
             }
         }
 
-        return Summarise(latency, startedAt, before, ownBefore);
+        return meter.Finish(latency);
     }
 
     private Visit Begin(Epoll epoll, int slot)
@@ -82,24 +79,6 @@ internal sealed class SessionChurn(LoadTarget target)
         visit.IsClosing = true;
         TcpDescriptor.Send(visit.Descriptor, CloseRequest);
         return false;
-    }
-
-    private Sample Summarise(LatencyHistogram latency, long startedAt, ProcessUsage before, TimeSpan ownBefore)
-    {
-        double seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-        ProcessUsage after = target.Usage();
-        return new Sample
-        {
-            Operations = latency.Count,
-            Seconds = seconds,
-            P50 = latency.Percentile(0.50),
-            P99 = latency.Percentile(0.99),
-            P999 = latency.Percentile(0.999),
-            ServerCpu = (after.CpuSeconds - before.CpuSeconds) * 1e6 / latency.Count,
-            Switches = 0,
-            GeneratorLoad = (Environment.CpuUsage.TotalTime - ownBefore).TotalSeconds / seconds,
-            ResidentBytes = after.ResidentBytes,
-        };
     }
 
     private struct Visit

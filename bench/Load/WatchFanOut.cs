@@ -70,7 +70,6 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
             Seconds = seconds,
             P50 = untilLast.Percentile(0.50),
             P99 = untilLast.Percentile(0.99),
-            P999 = untilLast.Percentile(0.999),
             ServerCpu = cpu * 1e6 / ((long)rounds * watchers),
             GeneratorLoad = own.TotalSeconds / seconds,
             ResidentBytes = ProcessUsage.Of(serverProcess).ResidentBytes,

@@ -15,14 +15,11 @@ internal enum Workload
     /// <summary>Nine gets, one set.</summary>
     Mixed,
 
-    /// <summary>getChildren of one znode with many children: a read that costs the server more than the generator.</summary>
-    List,
-
     /// <summary>Deletes the znodes that <see cref="Create"/> made. It is not measured.</summary>
     Delete,
 }
 
-/// <summary>One cell of the matrix.</summary>
+/// <summary>A workload with its concurrency and value size.</summary>
 /// <param name="Workload">The requests to send.</param>
 /// <param name="Sessions">Connections, one session each.</param>
 /// <param name="Pipeline">Requests each session keeps in flight.</param>
@@ -40,13 +37,8 @@ internal sealed record Sample
 
     public required double P99 { get; init; }
 
-    public required double P999 { get; init; }
-
     /// <summary>Server CPU, microseconds per operation.</summary>
     public double ServerCpu { get; init; }
-
-    /// <summary>Server context switches per operation.</summary>
-    public double Switches { get; init; }
 
     /// <summary>
     /// The share of one core that the load generator used. Near 1, the generator is the bottleneck instead of the server.

@@ -17,14 +17,14 @@ internal static class LockCostsCommand
 
     public static Command Create(IReadOnlyList<LockWorkload> workloads)
     {
-        var seconds = new Option<double>("--seconds") { Description = "Seconds per workload.", DefaultValueFactory = _ => 2 };
+        Option<double> seconds = CommonOptions.Seconds(2);
         var rows = new Option<int[]>("--rows")
         {
             Description = "The workloads to run, from 1 to 5.",
             AllowMultipleArgumentsPerToken = true,
             DefaultValueFactory = _ => [.. Enumerable.Range(1, workloads.Count)],
         };
-        var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
+        Option<bool> jit = CommonOptions.Jit();
         var command = new Command("costs", "Count the requests, transactions, fsyncs and CPU time of a lock cycle.") { seconds, rows, jit };
         command.SetAction(async (arguments, _) =>
         {

@@ -20,18 +20,18 @@ internal static class LocksCommand
         (new("One lock, 200 callers of one client", Clients: 1, Callers: 200, NewNames: false), PostgreSql, 2),
     ];
 
-    public static Command Create(string[] typed)
+    public static Command Create()
     {
-        var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
-        var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 1 };
+        Option<int> runs = CommonOptions.Runs(5);
+        Option<double> seconds = CommonOptions.Seconds(1);
         var rows = new Option<int[]>("--rows")
         {
             Description = "The workloads to run, from 1 to 5.",
             AllowMultipleArgumentsPerToken = true,
             DefaultValueFactory = _ => [.. Enumerable.Range(1, Rows.Length)],
         };
-        var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        Option<bool> jit = CommonOptions.Jit();
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("locks", "Compare locks with DistributedLock on Redis and PostgreSQL.") { runs, seconds, rows, jit, markdown };
         command.Add(LockCostsCommand.Create([.. Rows.Select(static row => row.Workload)]));
         command.SetAction(async (arguments, _) =>
@@ -42,11 +42,7 @@ internal static class LocksCommand
                 arguments.GetValue(rows)!, arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             table.Show();
             if (arguments.GetValue(markdown))
-            {
-                BenchmarkPage.Replace(KnownServers.RepositoryRoot(), "locks", BenchmarkPage.Section(
-                    string.Join(' ', typed), $"Server build: {KnownServers.Build}. Medians of {arguments.GetValue(runs)} runs.", table));
-            }
-
+                BenchmarkPage.Replace("locks", $"Medians of {arguments.GetValue(runs)} runs of {arguments.GetValue(seconds)} s.", table);
             return isMet ? 0 : 1;
         });
         return command;
@@ -78,14 +74,14 @@ internal static class LocksCommand
                     results[index].Add(await workload.RunAsync(system, duration));
             }
 
-            double ratio = Median(results[0].Zip(results[peer], static (own, other) => own.PerSecond / other.PerSecond));
+            double ratio = Trials.MedianOf(results[0].Zip(results[peer], static (own, other) => own.PerSecond / other.PerSecond));
             isMet &= ratio >= target;
             table.Add(
             [
                 workload.Title,
-                .. results.Select(static result => Table.Number(Median(result.Select(static run => run.PerSecond)))),
+                .. results.Select(static result => Table.Number(Trials.MedianOf(result.Select(static run => run.PerSecond)))),
                 $"{Table.Ratio(ratio)} {systems[peer].Server.Name}",
-                string.Join(" / ", results.Select(static result => $"{Median(result.Select(static run => run.LongestWait.TotalMilliseconds)):N0}")),
+                string.Join(" / ", results.Select(static result => $"{Trials.MedianOf(result.Select(static run => run.LongestWait.TotalMilliseconds)):N0}")),
                 Table.Ratio(target),
                 ratio >= target ? "yes" : "NO",
             ]);
@@ -93,7 +89,4 @@ internal static class LocksCommand
 
         return (table, isMet);
     }
-
-    private static double Median(IEnumerable<double> values) =>
-        values.Order().ToArray() is { Length: > 0 } sorted ? sorted[sorted.Length / 2] : double.NaN;
 }

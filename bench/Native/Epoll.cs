@@ -7,7 +7,6 @@ internal sealed unsafe class Epoll : IDisposable
 {
     private const uint Readable = 1;
     private const int Add = 1;
-    private const int Remove = 2;
     private const int Capacity = 256;
 
     // The kernel's struct is packed on x86-64 and naturally aligned elsewhere.
@@ -17,7 +16,7 @@ internal sealed unsafe class Epoll : IDisposable
     private readonly int _descriptor = Libc.EpollCreate(0);
     private readonly byte[] _entries = GC.AllocateArray<byte>(EntrySize * Capacity, pinned: true);
 
-    /// <summary>Reports <paramref name="descriptor"/> under <paramref name="tag"/> whenever it has something to read.</summary>
+    /// <summary>Reports <paramref name="descriptor"/> under <paramref name="tag"/> whenever it is readable.</summary>
     public void Watch(int descriptor, long tag)
     {
         byte* entry = stackalloc byte[16];
@@ -27,14 +26,7 @@ internal sealed unsafe class Epoll : IDisposable
             throw new IOException($"epoll_ctl: errno {Marshal.GetLastPInvokeError()}.");
     }
 
-    /// <summary>Stops reporting a descriptor; closing it does the same.</summary>
-    public void Forget(int descriptor)
-    {
-        byte* entry = stackalloc byte[16];
-        _ = Libc.EpollControl(_descriptor, Remove, descriptor, entry);
-    }
-
-    /// <summary>Waits for readiness and fills in the tags of what is ready.</summary>
+    /// <summary>Waits for readiness and fills in the tags of the readable descriptors.</summary>
     public int Wait(Span<long> tags, int timeoutMilliseconds)
     {
         fixed (byte* entries = _entries)

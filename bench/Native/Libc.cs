@@ -39,12 +39,6 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", SetLastError = true, EntryPoint = "send")]
     public static partial nint Send(int socket, byte* buffer, nint length, int flags);
 
-    [LibraryImport("libc", SetLastError = true, EntryPoint = "read")]
-    public static partial nint Read(int descriptor, byte* buffer, nint length);
-
-    [LibraryImport("libc", SetLastError = true, EntryPoint = "write")]
-    public static partial nint Write(int descriptor, byte* buffer, nint length);
-
     [LibraryImport("libc", SetLastError = true, EntryPoint = "fdatasync")]
     public static partial int SyncData(int descriptor);
 

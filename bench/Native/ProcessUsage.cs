@@ -3,15 +3,14 @@ using System.Globalization;
 namespace Coordination.Bench.Native;
 
 /// <summary>The resource usage of a process according to the operating system, which measures every runtime in the same way.</summary>
-/// <param name="CpuSeconds">User and system time of all threads, ended ones included.</param>
+/// <param name="CpuSeconds">User and system time of all threads, including those that have exited.</param>
 /// <param name="ResidentBytes">Resident set.</param>
-/// <param name="ContextSwitches">The voluntary and involuntary context switches of all running threads.</param>
-internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentBytes, long ContextSwitches)
+internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentBytes)
 {
     private const int ScheduledTime = 2;
 
-    public static ProcessUsage operator +(ProcessUsage left, ProcessUsage right) => new(
-        left.CpuSeconds + right.CpuSeconds, left.ResidentBytes + right.ResidentBytes, left.ContextSwitches + right.ContextSwitches);
+    public static ProcessUsage operator +(ProcessUsage left, ProcessUsage right) =>
+        new(left.CpuSeconds + right.CpuSeconds, left.ResidentBytes + right.ResidentBytes);
 
     public static ProcessUsage Of(int processId)
     {
@@ -19,7 +18,7 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
         // The command name is in parentheses and may contain spaces, so count the fields after it.
         string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         long pages = long.Parse(fields[21], CultureInfo.InvariantCulture);
-        return new ProcessUsage(CpuSecondsOf(processId), pages * Environment.SystemPageSize, Switches(processId));
+        return new ProcessUsage(CpuSecondsOf(processId), pages * Environment.SystemPageSize);
     }
 
     /// <summary>
@@ -38,26 +37,4 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
     public static long BytesReadBy(int processId) => long.Parse(
         File.ReadLines($"/proc/{processId}/io").First(static line => line.StartsWith("rchar:", StringComparison.Ordinal))[6..],
         CultureInfo.InvariantCulture);
-
-    private static long Switches(int processId)
-    {
-        long sum = 0;
-        foreach (string task in Directory.EnumerateDirectories($"/proc/{processId}/task"))
-        {
-            try
-            {
-                foreach (string line in File.ReadLines(Path.Combine(task, "status")))
-                {
-                    if (line.Contains("ctxt_switches", StringComparison.Ordinal))
-                        sum += long.Parse(line.AsSpan(line.IndexOf(':') + 1), NumberStyles.Integer, CultureInfo.InvariantCulture);
-                }
-            }
-            catch (IOException)
-            {
-                // The thread ended after it was listed.
-            }
-        }
-
-        return sum;
-    }
 }

@@ -1,43 +1,37 @@
 using System.Globalization;
+using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Reporting;
 
-/// <summary>Updates docs/benchmarks.md. Each command replaces only the text between its own two markers.</summary>
+/// <summary>Writes results into the manual. Each table replaces only the text between its own two markers.</summary>
 internal static class BenchmarkPage
 {
-    /// <summary>Replaces a section, or appends it under its own heading if the page has no markers for it.</summary>
-    public static void Replace(string repositoryRoot, string section, string content)
+    /// <summary>Replaces a section with the command line, the date and hardware, the conditions of the run, and the results.</summary>
+    public static void Replace(string section, FormattableString conditions, Table table)
     {
-        string path = Path.Combine(repositoryRoot, "docs", "benchmarks.md");
-        string begin = $"<!-- begin {section} -->";
-        string end = $"<!-- end {section} -->";
-        string page = File.Exists(path) ? File.ReadAllText(path) : "# Benchmarks\n";
-        string replacement = $"{begin}\n\n{content.Trim()}\n\n{end}";
-        int from = page.IndexOf(begin, StringComparison.Ordinal);
-        int to = page.IndexOf(end, StringComparison.Ordinal);
-        page = from >= 0 && to > from
-            ? page[..from] + replacement + page[(to + end.Length)..]
-            : $"{page.TrimEnd()}\n\n## Results of `{section}`\n\n{replacement}\n";
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.WriteAllText(path, page);
+        (string begin, string end) = ($"<!-- begin {section} -->", $"<!-- end {section} -->");
+        string path = Directory.EnumerateFiles(Path.Combine(KnownServers.RepositoryRoot(), "docs"), "*.md", SearchOption.AllDirectories)
+            .FirstOrDefault(file => File.ReadAllText(file).Contains(begin, StringComparison.Ordinal))
+            ?? throw new InvalidOperationException($"No page of the manual contains {begin}.");
+        string page = File.ReadAllText(path);
+        string content = string.Create(
+            CultureInfo.InvariantCulture,
+            $"""
+            {begin}
+
+            ```bash
+            dotnet run -c Release --project bench -- {string.Join(' ', Environment.GetCommandLineArgs().Skip(1))}
+            ```
+
+            Measured on {DateTime.UtcNow:yyyy-MM-dd} on {Environment.ProcessorCount} cores{ProcessorModel()}, Linux, .NET {Environment.Version}.
+            Server build: {KnownServers.Build}. {FormattableString.Invariant(conditions)}
+
+            {table.ToMarkdown()}
+
+            """);
+        (int from, int to) = (page.IndexOf(begin, StringComparison.Ordinal), page.IndexOf(end, StringComparison.Ordinal));
+        File.WriteAllText(path, page[..from] + content + page[to..]);
     }
-
-    /// <summary>Formats a section: the command, the date and hardware, the conditions of the run, and the results.</summary>
-    /// <param name="arguments">The command line of the run.</param>
-    /// <param name="conditions">What can differ between runs. The page itself explains the method.</param>
-    /// <param name="table">The results.</param>
-    public static string Section(string arguments, FormattableString conditions, Table table) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"""
-        ```bash
-        dotnet run -c Release --project bench -- {arguments}
-        ```
-
-        Measured on {DateTime.UtcNow:yyyy-MM-dd} on {Environment.ProcessorCount} cores{ProcessorModel()}, Linux, .NET {Environment.Version}.
-        {FormattableString.Invariant(conditions)}
-
-        {table.ToMarkdown()}
-        """);
 
     // Not every architecture reports a model name.
     private static string ProcessorModel() =>

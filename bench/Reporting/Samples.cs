@@ -15,22 +15,9 @@ internal sealed class Samples
 
     public double P99 => Median(sample => sample.P99);
 
-    public double P999 => Median(sample => sample.P999);
-
     public double ServerCpu => Median(sample => sample.ServerCpu);
-
-    public double Switches => Median(sample => sample.Switches);
 
     public double GeneratorLoad => Median(sample => sample.GeneratorLoad);
 
-    public double ResidentMegabytes => Median(sample => sample.ResidentBytes) / (1024 * 1024);
-
-    private double Median(Func<Sample, double> figure)
-    {
-        double[] sorted = [.. _all.Select(figure).Order()];
-        if (sorted.Length == 0)
-            return double.NaN;
-        int middle = sorted.Length / 2;
-        return sorted.Length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-    }
+    private double Median(Func<Sample, double> figure) => Trials.MedianOf(_all.Select(figure));
 }

@@ -8,18 +8,14 @@ internal sealed class Trials
     public void Add(double value) => _all.Add(value);
 
     /// <summary>The median, or NaN if there are no results.</summary>
-    public double Median
-    {
-        get
-        {
-            double[] sorted = [.. _all.Order()];
-            if (sorted.Length == 0)
-                return double.NaN;
-            int middle = sorted.Length / 2;
-            return sorted.Length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-        }
-    }
+    public double Median => MedianOf(_all);
 
     /// <summary>The maximum, or NaN if there are no results.</summary>
     public double Maximum => _all.Count == 0 ? double.NaN : _all.Max();
+
+    public static double MedianOf(IEnumerable<double> values)
+    {
+        double[] sorted = [.. values.Order()];
+        return sorted.Length == 0 ? double.NaN : (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
 }

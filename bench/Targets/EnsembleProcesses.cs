@@ -28,10 +28,7 @@ internal sealed class EnsembleProcesses : IDisposable
     public IReadOnlyList<IPEndPoint> EndPoints => [.. Servers.Select(static server => server.EndPoint)];
 
     /// <summary>All servers as one target of a load.</summary>
-    public LoadTarget Target => TargetOf(Size);
-
-    /// <summary>A load target that opens sessions only on the first servers, but counts the resource usage of all.</summary>
-    public LoadTarget TargetOf(int servers) => new([.. EndPoints.Take(servers)], [.. Servers.Select(static server => server.Id)]);
+    public LoadTarget Target => new(EndPoints, [.. Servers.Select(static server => server.Id)]);
 
     /// <summary>Starts three servers at the same time, without waiting for them.</summary>
     /// <param name="name">The name in the results.</param>

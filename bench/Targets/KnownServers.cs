@@ -38,7 +38,7 @@ internal static class KnownServers
 
     /// <summary>Starts a Coordination server: the Native AOT build after <see cref="UsePublished"/>, and otherwise the JIT build.</summary>
     /// <param name="name">The name in the results.</param>
-    /// <param name="settings">Lines for its configuration. A key without a dot gets the prefix <c>coordination.</c></param>
+    /// <param name="settings">More lines for its configuration file.</param>
     /// <param name="environment">Environment variables for the .NET runtime. If they are set, the JIT build is used.</param>
     public static ServerProcess Ours(string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null)
     {
@@ -46,8 +46,7 @@ internal static class KnownServers
         return ServerProcess.Start(name, directory, port =>
         {
             string configuration = WriteConfiguration(directory, port);
-            File.AppendAllLines(configuration, settings.Select(
-                static setting => setting.Split('=')[0].Contains('.', StringComparison.Ordinal) ? setting : $"coordination.{setting}"));
+            File.AppendAllLines(configuration, settings);
             string[] program = environment is null ? OurProgram() : OurBuild();
             return WithEnvironment(Command([.. program, configuration]), environment);
         });

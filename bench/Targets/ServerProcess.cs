@@ -101,13 +101,15 @@ internal sealed class ServerProcess : IDisposable
     public void AwaitSession() => AwaitSession(Stopwatch.GetTimestamp());
 
     /// <summary>Stops the process gracefully and restarts it with the same data.</summary>
-    public void Restart()
+    /// <returns>The time from the new start until the server granted a session.</returns>
+    public TimeSpan Restart()
     {
         Stop();
         _process.Dispose();
         long startedAt = Stopwatch.GetTimestamp();
         _process = Run();
         AwaitSession(startedAt);
+        return TimeToAnswer;
     }
 
     public void Dispose()
@@ -159,7 +161,7 @@ internal sealed class ServerProcess : IDisposable
             }
             catch (Exception error) when (error is SocketException or IOException)
             {
-                if (error is SocketException { SocketErrorCode: SocketError.WouldBlock or SocketError.TimedOut })
+                if (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.WouldBlock or SocketError.TimedOut })
                     patience = Math.Min(patience * 2, 10_000);
                 Thread.Sleep(2);
             }

@@ -1,0 +1,30 @@
+using System.Diagnostics;
+using Coordination.Bench.Native;
+
+namespace Coordination.Bench.Load;
+
+/// <summary>Measures the elapsed time and the CPU time of the servers and the load generator, starting at its construction.</summary>
+internal sealed class SampleMeter(LoadTarget target)
+{
+    private readonly ProcessUsage _serversBefore = target.Usage();
+    private readonly TimeSpan _generatorBefore = Environment.CpuUsage.TotalTime;
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+
+    public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
+
+    public Sample Finish(LatencyHistogram latency)
+    {
+        (double seconds, TimeSpan generator) = (Elapsed.TotalSeconds, Environment.CpuUsage.TotalTime - _generatorBefore);
+        ProcessUsage servers = target.Usage();
+        return new Sample
+        {
+            Operations = latency.Count,
+            Seconds = seconds,
+            P50 = latency.Percentile(0.50),
+            P99 = latency.Percentile(0.99),
+            ServerCpu = (servers.CpuSeconds - _serversBefore.CpuSeconds) * 1e6 / latency.Count,
+            GeneratorLoad = generator.TotalSeconds / seconds,
+            ResidentBytes = servers.ResidentBytes,
+        };
+    }
+}
