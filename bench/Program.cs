@@ -2,10 +2,12 @@ using System.CommandLine;
 using Coordination.Bench;
 using Coordination.Bench.Backup;
 using Coordination.Bench.Bars;
+using Coordination.Bench.Capacity;
 using Coordination.Bench.Changes;
 using Coordination.Bench.Clients;
 using Coordination.Bench.Dashboard;
 using Coordination.Bench.Ensembles;
+using Coordination.Bench.Etcd;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Stubs;
 
@@ -24,6 +26,8 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
 {
     BarsCommand.Create(),
     EnsembleCommand.Create(),
+    EtcdCommand.Create(),
+    CapacityCommand.Create(),
     CatchUpCommand.Create(),
     ClientCommand.Create(),
     LocksCommand.Create(),

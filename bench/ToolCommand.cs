@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Coordination.Bench.Etcd;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 
@@ -17,21 +18,22 @@ internal static class ToolCommand
             Description = "Builds of the tool. The first one runs the server, and may take at most three times as long as etcdctl.",
             Arity = ArgumentArity.OneOrMore,
         };
-        var runs = new Option<int>("--runs") { Description = "Number of runs per program.", DefaultValueFactory = _ => 21 };
-        var command = new Command("tool", "Compare the time of 'coordination get' with that of 'etcdctl get'.") { programs, runs };
-        command.SetAction(arguments => Run([.. arguments.GetValue(programs)!.Select(Path.GetFullPath)], Math.Max(1, arguments.GetValue(runs))));
+        (Option<int> runs, Option<bool> markdown) = (CommonOptions.Runs(21), CommonOptions.Markdown());
+        var command = new Command("tool", "Compare the time of 'coordination get' with that of 'etcdctl get'.") { programs, runs, markdown };
+        command.SetAction(arguments => Run(
+            [.. arguments.GetValue(programs)!.Select(Path.GetFullPath)], Math.Max(1, arguments.GetValue(runs)), arguments.GetValue(markdown)));
         return command;
     }
 
-    private static int Run(string[] programs, int runs)
+    private static int Run(string[] programs, int runs, bool writesPage)
     {
         string directory = Directory.CreateTempSubdirectory("coordination-bench-tool-").FullName;
         using ServerProcess server = ServerProcess.Start(
             KnownServers.OurName, directory, port => new(programs[0], ["serve", "--port", $"{port}"]) { WorkingDirectory = directory });
-        using ServerProcess etcd = StartEtcd();
-        string[] ours = ["--server", server.EndPoint.ToString()], theirs = ["--endpoints", etcd.EndPoint.ToString()];
+        using var etcd = new EtcdCluster(1);
+        string[] ours = ["--server", server.EndPoint.ToString()], theirs = ["--endpoints", etcd.Leader().EndPoint.ToString()];
         Time([programs[0], "create", "/greeting", "hello", .. ours], "/greeting");
-        Time(["etcdctl", "put", "/greeting", "hello", "--dial-timeout=30s", "--command-timeout=30s", .. theirs], "OK");
+        Time(["etcdctl", "put", "/greeting", "hello", .. theirs], "OK");
 
         string[][] commands =
         [
@@ -41,24 +43,15 @@ internal static class ToolCommand
 
         // The programs take turns, so that a change in the machine's load affects them all. The first round warms the file cache.
         double[][] rounds = [.. Enumerable.Range(0, runs + 1).Select(_ => commands.Select(static c => Time(c, "hello")).ToArray())];
-        double[] medians = [.. commands.Select((_, i) => rounds.Skip(1).Select(round => round[i]).Order().ElementAt(runs / 2))];
+        double[] medians = [.. commands.Select((_, i) => Trials.MedianOf(rounds.Skip(1).Select(round => round[i])))];
         var table = new Table("Reading one value", "Program", "Median, ms", "Ratio");
+        string[] names = [$"`etcdctl` {etcd.Version}", .. programs.Select(static program => new FileInfo(program).Directory!.Name)];
         for (int i = 0; i < commands.Length; i++)
-            table.Add(commands[i][0], Table.Number(medians[i]), Table.Ratio(medians[i] / medians[0]));
+            table.Add(names[i], Table.Number(medians[i]), Table.Ratio(medians[i] / medians[0]));
         table.Show();
+        if (writesPage)
+            BenchmarkPage.Replace("tool", $"Medians of {runs} runs.", table);
         return medians[1] <= Target * medians[0] ? 0 : 1;
-    }
-
-    private static ServerProcess StartEtcd()
-    {
-        string directory = Directory.CreateTempSubdirectory("coordination-bench-etcd-").FullName;
-        string peer = $"http://127.0.0.1:{ServerProcess.FreePort()}";
-        return ServerProcess.Launch("etcd", directory, ServerProcess.FreePort(), port => new(
-            "etcd",
-            [
-                $"--data-dir={directory}/data", $"--listen-client-urls=http://127.0.0.1:{port}", $"--advertise-client-urls=http://127.0.0.1:{port}",
-                $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}",
-            ]));
     }
 
     private static double Time(string[] command, string expected)

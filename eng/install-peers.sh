@@ -15,7 +15,7 @@ packages=(
     strace gcc libc6-dev zlib1g-dev
     krb5-kdc krb5-admin-server libgssapi-krb5-2
     prometheus
-    redis-server postgresql
+    redis-server postgresql etcd-server etcd-client
     chromium nginx zsh
     wine wine64
 )

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the randomized tests at their full counts (500 kill rounds and so on) and all benchmarks, and rewrites the tables of
-# docs/benchmarks.md. It takes hours and needs an otherwise idle machine.
+# Runs the randomized tests at their full counts (500 kill rounds and so on) and all benchmarks, and rewrites their tables
+# in the manual. It takes hours and needs an otherwise idle machine.
 #
 #   eng/prove.sh standalone      one server: behavior, storage, load, hostile clients, speed
 #   eng/prove.sh ensemble        several servers: consensus, simulator, kills, mixed ensembles with Apache
@@ -55,7 +55,7 @@ tests() {
 }
 
 bench() {
-    step "bench $*" dotnet run --configuration Release --no-build --project bench -- "$@"
+    COORDINATION_SERVER_PROGRAM=$server step "bench $*" dotnet run --configuration Release --no-build --project bench -- "$@"
 }
 
 # The classes that need both a server and the recipes.
@@ -81,6 +81,7 @@ standalone() {
     tests "storms and garbage" Proof --filter-class '*.GarbageTests' --filter-class '*.StormTests' --filter-class '*.DescriptorTests'
     step "kazoo's own tests" eng/conformance/kazoo.sh
     bench bars --runs 5 --seconds 0.5 --markdown
+    bench bars --client-tls --markdown
 }
 
 ensemble() {
@@ -97,7 +98,10 @@ ensemble() {
         --minutes 5 --demand hours=60,commits=3000000,leaders=8000,marks=5
     step "kazoo's own tests, three servers" eng/conformance/kazoo.sh --ensemble
     bench ensemble --runs 5 --stops 30 --markdown
+    bench ensemble --quorum-tls --markdown
     bench catchup --markdown
+    bench etcd --markdown
+    bench capacity --markdown
 }
 
 clients() {
@@ -109,6 +113,7 @@ clients() {
     bench client --runs 5 --markdown
     bench changes --runs 5 --markdown
     bench locks --runs 5 --markdown
+    bench locks costs --rows 1 3 --markdown
     bench backup --markdown
 }
 

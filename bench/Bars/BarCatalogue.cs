@@ -13,7 +13,7 @@ internal static class BarCatalogue
     [
         Load("get 10x10", Workload.Get, 10, 10, 100, BarDemand.Throughput(3), BarDemand.Cpu(0.3)),
         Load("get 1x1", Workload.Get, 1, 1, 100, BarDemand.P50(0.5), BarDemand.Cpu(0.5)),
-        Load("create 10x10", Workload.Create, 10, 10, 100, BarDemand.Throughput(2.5), BarDemand.Cpu(0.35)),
+        Load("create 10x10", Workload.Create, 10, 10, 100, BarDemand.Throughput(4), BarDemand.Cpu(0.35)),
         Load("set 10x10", Workload.Set, 10, 10, 100, BarDemand.Throughput(2.5), BarDemand.Cpu(0.35)),
         Load("create 1x1", Workload.Create, 1, 1, 100, BarDemand.P50(0.75)),
         Load("set 1x1", Workload.Set, 1, 1, 100, BarDemand.P50(0.75)),
@@ -22,6 +22,8 @@ internal static class BarCatalogue
         Load("create 10x100, 1 KiB", Workload.Create, 10, 100, 1024, BarDemand.P99(0.3)),
         Load("set 10x100, 1 KiB", Workload.Set, 10, 100, 1024, BarDemand.P99(0.3)),
         Load("mixed 90/10, 50x10", Workload.Mixed, 50, 10, 100, BarDemand.Throughput(2.5), BarDemand.Cpu(0.35)),
+        Load("mixed 90/10, 500x1", Workload.Mixed, 500, 1, 100, BarDemand.Throughput(3)),
+        Load("set 4x1, 256 KiB", Workload.Set, 4, 1, 256 * 1024, BarDemand.Throughput(3)),
         new(
             "open and close a session, 16 at a time",
             (target, duration) => target.OpenAndClose(16, duration),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Bench.Ensembles;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 
@@ -16,9 +17,10 @@ internal static class BarsCommand
         Option<bool> quick = CommonOptions.Quick();
         Option<bool> markdown = CommonOptions.Markdown();
         Option<string[]> only = CommonOptions.Only();
+        var clientTls = new Option<bool>("--client-tls") { Description = "Measure throughput with TLS between clients and server instead." };
         var command = new Command("bars", "Compare a standalone server with Apache ZooKeeper. Exits with 1 if a target is missed.")
         {
-            runs, seconds, quick, markdown, only,
+            runs, seconds, quick, markdown, only, clientTls,
         };
         command.SetAction(arguments =>
         {
@@ -29,15 +31,19 @@ internal static class BarsCommand
                 TimeSpan.FromSeconds(isQuick ? 0.2 : 0.7),
                 arguments.GetValue(only)!,
                 WithMemory: !isQuick);
-            return Run(settings, arguments.GetValue(markdown));
+            if (!isQuick)
+                KnownServers.UsePublished();
+            if (!arguments.GetValue(clientTls))
+                return Run(settings, arguments.GetValue(markdown));
+
+            using var tls = new TlsRun(settings.Runs, settings.Duration, arguments.GetValue(markdown));
+            return tls.ToClients() ? 0 : NotMet;
         });
         return command;
     }
 
     private static int Run(BarSettings settings, bool writesPage)
     {
-        if (settings.WithMemory)
-            KnownServers.UsePublished();
         List<BarRow> rows = [.. new BarRun(settings).Measure()];
         if (settings.WithMemory)
             rows.AddRange(BarCatalogue.OnOwnServers.Where(part => settings.Wants(part.Name)).SelectMany(part => part.Measure(settings.Runs)));

@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Bench.Dashboard;
 
-/// <summary>`dashboard`: measures how quickly each page answers on a large tree. The exit code is 1 if a target is missed.</summary>
+/// <summary>`dashboard`: measures the response time of each page on a large tree. The exit code is 1 if a target is missed.</summary>
 internal static class DashboardCommand
 {
     private const double TargetMilliseconds = 300;
@@ -26,36 +26,47 @@ internal static class DashboardCommand
             DefaultValueFactory = _ => Enum.GetValues<TreeShape>(),
         };
         var apache = new Option<bool>("--apache") { Description = "Use Apache ZooKeeper as the server." };
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("dashboard", "Measure the dashboard's pages on a large tree. Exits with 1 if a target is missed.")
         {
-            znodes, shapes, apache,
+            znodes, shapes, apache, markdown,
         };
-        command.SetAction((arguments, _) => RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache)));
+        command.SetAction((arguments, _) =>
+            RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache), arguments.GetValue(markdown)));
         return command;
     }
 
-    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache)
+    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache, bool writesPage)
     {
         var table = new Table(
             $"Dashboard with {znodes} znodes (ms)", "Tree", "Page", "First", "Slowest", "Rows", "Complete", "MiB", Table.MetColumn);
+        var summary = new Table("All pages", "Tree", "Slowest response (ms)", "Longest scan (ms)", "Memory while open (MiB)");
         List<bool> met = [];
         foreach (TreeShape shape in shapes)
         {
             Console.WriteLine($"Measuring {shape}");
             using ServerProcess server = usesApache ? KnownServers.Apache() : KnownServers.Ours(KnownServers.OurName, []);
             await using DashboardTree tree = await DashboardTree.CreateAsync($"{server.EndPoint}", shape, znodes);
+            List<Timing> timings = [];
             foreach (string page in (string[])
                 ["locks", "elections", "services", "configuration", $"znode?path={tree.Root}", "search?text=99999&values=true", "ensemble"])
             {
                 Timing timing = await MeasureAsync($"{server.EndPoint}", page);
+                timings.Add(timing);
                 met.Add(timing.Slowest <= TargetMilliseconds);
                 table.Add(
                     $"{shape}", page.Split('?')[0], $"{timing.First:0}", $"{timing.Slowest:0}", $"{timing.Rows:0}", $"{timing.Complete:0}",
                     $"{timing.MiB:0}", met[^1] ? "yes" : "no");
             }
+
+            summary.Add(
+                $"{shape}", Table.Number(timings.Max(static timing => timing.Slowest)),
+                Table.Number(timings.Max(static timing => timing.Complete ?? 0)), Table.Number(timings.Max(static timing => timing.MiB)));
         }
 
         table.Show();
+        if (writesPage)
+            BenchmarkPage.Replace("dashboard", $"One run, with {znodes:#,0} znodes in each tree.", summary);
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(BarTable.Outcome(missed, met.Count));
         return missed == 0 ? 0 : 1;

@@ -14,7 +14,7 @@ internal sealed record EnsembleWork(string Name, Func<EnsembleProcesses, TimeSpa
     public bool IsSingle { get; init; }
 }
 
-/// <summary>The ensemble workloads, in table order. Values are 100 B.</summary>
+/// <summary>The ensemble workloads, in table order. Values are 100 B unless the name says otherwise.</summary>
 internal static class EnsembleCatalogue
 {
     private const int ValueSize = 100;
@@ -25,10 +25,14 @@ internal static class EnsembleCatalogue
         Load("set 10x10", Workload.Set, 10, 10, BarDemand.Throughput(2.5), BarDemand.Cpu(0.35)),
         Load("create 10x100", Workload.Create, 10, 100, BarDemand.Throughput(2.5), BarDemand.P99(0.2)),
         Load("set 10x100", Workload.Set, 10, 100, BarDemand.Throughput(2.5), BarDemand.P99(0.2)),
-        Load("create 1x1", Workload.Create, 1, 1, BarDemand.P50(0.6), BarDemand.P99(0.6), BarDemand.Cpu(0.35)) with { IsSingle = true },
+        Load("create 1x1", Workload.Create, 1, 1, BarDemand.P50(0.5), BarDemand.P99(0.6), BarDemand.Cpu(0.35)) with { IsSingle = true },
         Load("set 1x1", Workload.Set, 1, 1, BarDemand.P50(0.6), BarDemand.P99(0.6), BarDemand.Cpu(0.35)) with { IsSingle = true },
         Load("get 10x10", Workload.Get, 10, 10, BarDemand.Throughput(3), BarDemand.Cpu(0.3)),
         Load("mixed 90/10, 10x10", Workload.Mixed, 10, 10, BarDemand.Throughput(2.5), BarDemand.Cpu(0.35)),
+        new(
+            "set 4x1, 256 KiB",
+            static (ensemble, duration) => new LoadDriver(ensemble.Target).Drive(new Cell(Workload.Set, 4, 1, 256 * 1024), duration),
+            BarDemand.Throughput(3)),
         new(
             "lock recipe, 10 contenders",
             static (ensemble, duration) => new LockContest(ensemble.Target).Drive(10, duration),

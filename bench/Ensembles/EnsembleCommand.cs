@@ -43,9 +43,8 @@ internal static class EnsembleCommand
             };
             if (!isQuick)
                 KnownServers.UsePublished();
-            bool areMet = arguments.GetValue(quorumTls)
-                ? QuorumTlsRun.Run(settings, arguments.GetValue(markdown))
-                : Run(settings, arguments.GetValue(markdown));
+            using TlsRun? tls = arguments.GetValue(quorumTls) ? new(settings.Runs, settings.Duration, arguments.GetValue(markdown)) : null;
+            bool areMet = tls?.BetweenMembers() ?? Run(settings, arguments.GetValue(markdown));
             return areMet || isQuick ? 0 : NotMet;
         });
         return command;

@@ -206,7 +206,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         if (settings.Wants(StopWork))
         {
             string times = $"{settings.Stops} trials";
-            yield return Row(StopWork, "median ms", static trials => trials.Median, BarKind.AtMostTimesApache, 1, times);
+            yield return Row(StopWork, "median ms", static trials => trials.Median, BarKind.AtMostTimesApache, 0.25, times);
             yield return Row(StopWork, "maximum ms", static trials => trials.Maximum, BarKind.AtMostTimesApache, 1, times);
         }
     }

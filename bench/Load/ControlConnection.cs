@@ -53,6 +53,12 @@ internal sealed class ControlConnection : IDisposable
             throw new IOException($"Could not create {path}: {created}.");
     }
 
+    public int CountChildren(string path)
+    {
+        _stream.Write(RequestFrames.Frame(OpCode.Exists, new ExistsRequest(path, Watch: false), ++_xid));
+        return new JuteReader(ReadFrame(_stream).AsSpan(ReplyHeader.Size)).Read<ExistsResponse>().Stat.NumChildren;
+    }
+
     /// <summary>Waits until the server has applied all earlier writes.</summary>
     public void Sync() => _ = Call(OpCode.Sync, new SyncRequest("/"));
 

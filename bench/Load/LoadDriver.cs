@@ -32,8 +32,10 @@ internal sealed class LoadDriver(LoadTarget target)
         try
         {
             Run(sessions, cell with { Workload = Workload.Get }, TimeSpan.FromMilliseconds(50), long.MaxValue);
-            foreach (LoadSession session in sessions)
-                session.Serial = 0;
+
+            // The offset keeps the sessions of a mixed workload from all writing at the same time.
+            for (int i = 0; i < sessions.Length; i++)
+                sessions[i].Serial = cell.Workload == Workload.Mixed ? i : 0;
 
             var meter = new SampleMeter(target);
             LatencyHistogram latency = new();
@@ -90,7 +92,11 @@ internal sealed class LoadDriver(LoadTarget target)
         var sessions = new LoadSession[cell.Sessions == 1 ? target.Servers : cell.Sessions];
         Prepare(sessions.Length, cell.ValueSize);
         for (int i = 0; i < sessions.Length; i++)
-            sessions[i] = LoadSession.Open(target.Of(i), new RequestFrames(i, cell.ValueSize, "/bench/c"), cell.Pipeline);
+        {
+            var frames = new RequestFrames(i, cell.ValueSize, "/bench/c");
+            sessions[i] = LoadSession.Open(target.Tls?.EndPoint ?? target.Of(i), frames, cell.Pipeline, target.Tls?.Options);
+        }
+
         return sessions;
     }
 

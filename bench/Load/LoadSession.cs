@@ -1,40 +1,39 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Coordination.Bench.Native;
 using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
 /// <summary>
-/// One session on a non-blocking socket. It keeps a fixed number of requests in flight and times each one. Replies arrive in request order,
-/// so a ring buffer of start times is enough.
+/// A session that keeps a fixed number of requests in flight and times each one. Replies arrive in request order, so a ring buffer of start
+/// times is enough. Without TLS, the measured requests bypass the stream and use the descriptor.
 /// </summary>
-internal sealed unsafe class LoadSession : IDisposable
+internal sealed class LoadSession : IDisposable
 {
-    private readonly Socket _socket;
-    private readonly int _descriptor;
+    private readonly Stream _stream;
     private readonly RequestFrames _frames;
     private readonly long[] _startedAt;
     private readonly byte[] _sendBuffer;
-    private readonly byte[] _receiveBuffer = GC.AllocateArray<byte>(64 * 1024, pinned: true);
-    private int _sendLength;
+    private readonly byte[] _receiveBuffer;
     private int _received;
     private int _xid;
     private int _oldestXid = 1;
 
-    private LoadSession(Socket socket, RequestFrames frames, int pipeline)
+    private LoadSession(Stream stream, int descriptor, RequestFrames frames, int pipeline)
     {
-        _socket = socket;
-        _descriptor = (int)socket.Handle;
+        _stream = stream;
+        Descriptor = descriptor;
         _frames = frames;
         _startedAt = new long[pipeline];
-        _sendBuffer = GC.AllocateArray<byte>((frames.LargestFrame + 64) * pipeline, pinned: true);
+        _sendBuffer = new byte[(frames.LargestFrame + 64) * pipeline];
+        _receiveBuffer = new byte[(64 * 1024) + frames.LargestFrame];
     }
 
-    public int Descriptor => _descriptor;
+    public int Descriptor { get; }
 
     public int InFlight => _xid + 1 - _oldestXid;
 
@@ -43,66 +42,64 @@ internal sealed unsafe class LoadSession : IDisposable
 
     public long Errors { get; private set; }
 
-    public static LoadSession Open(IPEndPoint server, RequestFrames frames, int pipeline)
+    public static LoadSession Open(IPEndPoint server, RequestFrames frames, int pipeline, SslClientAuthenticationOptions? tls = null)
     {
         var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000 };
         socket.Connect(server);
-        using (var stream = new NetworkStream(socket, ownsSocket: false))
-            ControlConnection.Handshake(stream, timeoutMilliseconds: 30_000);
-        socket.Blocking = false;
-        return new LoadSession(socket, frames, pipeline);
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        if (tls is not null)
+        {
+            var secure = new SslStream(stream);
+            secure.AuthenticateAsClient(tls);
+            stream = secure;
+        }
+
+        ControlConnection.Handshake(stream, timeoutMilliseconds: 30_000);
+        return new LoadSession(stream, (int)socket.Handle, frames, pipeline);
     }
 
     /// <summary>Sends <paramref name="count"/> more requests.</summary>
     public void Request(Workload workload, int count)
     {
         long now = Stopwatch.GetTimestamp();
+        int length = 0;
         for (int i = 0; i < count; i++)
         {
             int xid = ++_xid;
             _startedAt[xid % _startedAt.Length] = now;
-            _sendLength += _frames.Write(workload, xid, Serial++, _sendBuffer.AsSpan(_sendLength));
+            length += _frames.Write(workload, xid, Serial++, _sendBuffer.AsSpan(length));
         }
 
-        Flush();
+        if (_stream is SslStream)
+            _stream.Write(_sendBuffer.AsSpan(0, length));
+        else
+            TcpDescriptor.Send(Descriptor, _sendBuffer.AsSpan(0, length));
     }
 
     /// <summary>Reads the available replies and returns their number.</summary>
     public int Receive(LatencyHistogram latency)
     {
-        nint count;
-        fixed (byte* buffer = _receiveBuffer)
-            count = Libc.Receive(_descriptor, buffer + _received, _receiveBuffer.Length - _received, Libc.DontWait);
-        if (count < 0)
-        {
-            int error = Marshal.GetLastPInvokeError();
-            return error is Libc.Eagain or Libc.Eintr ? 0 : throw new IOException($"recv: errno {error}.");
-        }
-
+        Span<byte> free = _receiveBuffer.AsSpan(_received);
+        int count = _stream is SslStream ? _stream.Read(free) : TcpDescriptor.Receive(Descriptor, free);
         if (count == 0)
             throw new IOException("The server closed a connection under load.");
-        _received += (int)count;
-        int answered = TakeReplies(latency, Stopwatch.GetTimestamp());
-        if (_sendLength > 0)
-            Flush();
-        return answered;
+        _received += Math.Max(0, count);
+        return TakeReplies(latency, Stopwatch.GetTimestamp());
     }
 
     public void Dispose()
     {
         try
         {
-            _socket.Blocking = true;
-            _socket.Send(RequestFrames.Frame(OpCode.CloseSession, default(EmptyRecord), int.MaxValue));
-            _socket.ReceiveTimeout = 2000;
-            _ = _socket.Receive(new byte[256]);
+            _stream.Write(RequestFrames.Frame(OpCode.CloseSession, default(EmptyRecord), int.MaxValue));
+            _ = ControlConnection.ReadFrame(_stream);
         }
-        catch (SocketException)
+        catch (IOException)
         {
             // The session then ends by expiry.
         }
 
-        _socket.Dispose();
+        _stream.Dispose();
     }
 
     private int TakeReplies(LatencyHistogram latency, long now)
@@ -117,16 +114,16 @@ internal sealed unsafe class LoadSession : IDisposable
                 break;
 
             int xid = BinaryPrimitives.ReadInt32BigEndian(frame[4..]);
+            if (BinaryPrimitives.ReadInt32BigEndian(frame[16..]) != 0)
+                Errors++;
             if (xid == _oldestXid)
             {
-                if (BinaryPrimitives.ReadInt32BigEndian(frame[16..]) != 0)
-                    Errors++;
                 long ticks = now - _startedAt[xid % _startedAt.Length];
                 latency.Record((long)(ticks * (1e9 / Stopwatch.Frequency)));
                 _oldestXid++;
                 answered++;
             }
-            else if (xid >= 0)
+            else if (xid > 0)
             {
                 throw new IOException($"Expected the reply to request {_oldestXid} but received {xid}.");
             }
@@ -141,30 +138,5 @@ internal sealed unsafe class LoadSession : IDisposable
         }
 
         return answered;
-    }
-
-    private void Flush()
-    {
-        int sent = 0;
-        fixed (byte* buffer = _sendBuffer)
-        {
-            while (sent < _sendLength)
-            {
-                nint count = Libc.Send(_descriptor, buffer + sent, _sendLength - sent, Libc.DontWait | Libc.NoSignal);
-                if (count < 0)
-                {
-                    int error = Marshal.GetLastPInvokeError();
-                    if (error is Libc.Eagain)
-                        break;
-                    throw new IOException($"send: errno {error}.");
-                }
-
-                sent += (int)count;
-            }
-        }
-
-        // Bytes that the kernel did not accept are sent after the next reply. Requests are in flight, so a reply will arrive.
-        _sendBuffer.AsSpan(sent, _sendLength - sent).CopyTo(_sendBuffer);
-        _sendLength -= sent;
     }
 }

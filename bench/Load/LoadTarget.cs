@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using Coordination.Bench.Native;
 using Coordination.Protocol;
 
@@ -13,6 +14,9 @@ internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyL
         : this([endPoint], [process])
     {
     }
+
+    /// <summary>The TLS port for the measured sessions of a <see cref="LoadDriver"/>, or null for plain text.</summary>
+    public (IPEndPoint EndPoint, SslClientAuthenticationOptions Options)? Tls { get; init; }
 
     /// <summary>Number of servers that take sessions.</summary>
     public int Servers => endPoints.Count;

@@ -12,6 +12,10 @@ internal sealed class RequestFrames
 {
     private const int XidOffset = sizeof(int);
     private const int PathOffset = sizeof(int) + RequestHeader.Size + sizeof(int);
+
+    // Its xid stays 0, so a session does not count its reply as an operation.
+    private static readonly byte[] Sync = Frame(OpCode.Sync, new SyncRequest("/"));
+
     private readonly byte[] _get;
     private readonly byte[] _set;
     private readonly byte[] _create;
@@ -41,6 +45,12 @@ internal sealed class RequestFrames
     /// <summary>Writes one request and returns its length.</summary>
     public int Write(Workload workload, int xid, long serial, Span<byte> target)
     {
+        if (workload == Workload.SyncedGet)
+        {
+            Sync.CopyTo(target);
+            return Sync.Length + Write(Workload.Get, xid, serial, target[Sync.Length..]);
+        }
+
         byte[] source = workload switch
         {
             Workload.Get => _get,

@@ -87,7 +87,7 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
     /// Sleeps briefly so that more frames arrive. Otherwise every event would wake the load generator, at the cost of the server's core.
     /// That cost exists only because both run on one machine.
     /// </summary>
-    private static unsafe void Gather()
+    public static unsafe void Gather()
     {
         long* pause = stackalloc long[2] { 0, PauseNanoseconds };
         _ = Libc.Sleep(pause, null);

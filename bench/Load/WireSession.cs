@@ -18,12 +18,27 @@ internal sealed class WireSession : IDisposable
 
     public int Descriptor { get; }
 
+    /// <summary>Connects and sends a handshake, without waiting for the response.</summary>
+    public static WireSession Connect(IPEndPoint server, byte[] handshake)
+    {
+        var session = new WireSession(TcpDescriptor.Connect(server));
+        try
+        {
+            TcpDescriptor.SetNoDelay(session.Descriptor);
+            session.Send(handshake);
+            return session;
+        }
+        catch (IOException)
+        {
+            session.Disconnect();
+            throw;
+        }
+    }
+
     /// <summary>Opens a session, and throws if the server refuses.</summary>
     public static WireSession Open(IPEndPoint server)
     {
-        var session = new WireSession(TcpDescriptor.Connect(server));
-        TcpDescriptor.SetNoDelay(session.Descriptor);
-        session.Send(RequestFrames.Handshake(30_000));
+        WireSession session = Connect(server, RequestFrames.Handshake(30_000));
         var reader = new JuteReader(session.Await());
         if (reader.Read<ConnectResponse>().TimeoutMilliseconds <= 0)
             throw new IOException("The server refused a session.");
@@ -95,6 +110,9 @@ internal sealed class WireSession : IDisposable
             // The session then ends by expiry.
         }
 
-        _ = Libc.Close(Descriptor);
+        Disconnect();
     }
+
+    /// <summary>Closes the connection but not the session.</summary>
+    public void Disconnect() => _ = Libc.Close(Descriptor);
 }

@@ -15,6 +15,9 @@ internal enum Workload
     /// <summary>Nine gets, one set.</summary>
     Mixed,
 
+    /// <summary>A sync and a getData in one send, which count as one linearizable read.</summary>
+    SyncedGet,
+
     /// <summary>Deletes the znodes that <see cref="Create"/> made. It is not measured.</summary>
     Delete,
 }

@@ -10,14 +10,15 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Locks;
 
-/// <summary><c>locks costs</c>: breaks down the cost of one lock cycle, and measures the round trips that no design can avoid.</summary>
+/// <summary><c>locks costs</c>: breaks down the cost of one lock cycle, and measures the requests that no design can avoid.</summary>
 internal static class LockCostsCommand
 {
     private const string Probe = "/probe";
 
     public static Command Create(IReadOnlyList<LockWorkload> workloads)
     {
-        Option<double> seconds = CommonOptions.Seconds(2);
+        Option<int> runs = CommonOptions.Runs(3);
+        Option<double> seconds = CommonOptions.Seconds(1);
         var rows = new Option<int[]>("--rows")
         {
             Description = "The workloads to run, from 1 to 5.",
@@ -25,55 +26,74 @@ internal static class LockCostsCommand
             DefaultValueFactory = _ => [.. Enumerable.Range(1, workloads.Count)],
         };
         Option<bool> jit = CommonOptions.Jit();
-        var command = new Command("costs", "Count the requests, transactions, fsyncs and CPU time of a lock cycle.") { seconds, rows, jit };
+        Option<bool> markdown = CommonOptions.Markdown();
+        var command = new Command("costs", "Count the requests, transactions, fsyncs and CPU time of a lock cycle.")
+        {
+            runs, seconds, rows, jit, markdown,
+        };
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
-            await MeasureAsync(
-                [.. workloads.Where((_, index) => arguments.GetValue(rows)!.Contains(index + 1))], TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+            Table table = await MeasureAsync(
+                [.. workloads.Where((_, index) => arguments.GetValue(rows)!.Contains(index + 1))],
+                arguments.GetValue(runs),
+                TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+            table.Show();
+            if (arguments.GetValue(markdown))
+                BenchmarkPage.Replace("lock-costs", $"Medians of {arguments.GetValue(runs)} runs of {arguments.GetValue(seconds)} s.", table);
         });
         return command;
     }
 
-    private static async Task MeasureAsync(IReadOnlyList<LockWorkload> workloads, TimeSpan duration)
+    private static async Task<Table> MeasureAsync(IReadOnlyList<LockWorkload> workloads, int runs, TimeSpan duration)
     {
-        using LockSystem system = LockSystem.Sdk(KnownServers.Ours(KnownServers.OurName, ["4lw.commands.whitelist=mntr"]));
-        await using var client = CoordinationClient.Create(system.Server.EndPoint.ToString());
+        using LockSystem sdk = LockSystem.Sdk(KnownServers.Ours(KnownServers.OurName, ["4lw.commands.whitelist=mntr"]));
+        using LockSystem redis = LockSystem.Redis(isDurable: true);
+        await using var client = CoordinationClient.Create(sdk.Server.EndPoint.ToString());
         await client.CreateAsync(Probe);
         var table = new Table(
-            "The cost of one lock cycle",
-            "Workload", "Cycles per second", "Requests", "Transactions", "Fsyncs", "Client CPU in µs", "Server CPU in µs", "Write in µs", "Read in µs");
-        foreach ((LockWorkload workload, LockSystem locks) in workloads.SelectMany(workload => WithFloor(workload, system)))
+            "The cost of one lock cycle (medians)", "Workload", "Cycles/s", redis.Server.Name, "Ratio",
+            "Requests", "Transactions", "Fsyncs", "Client CPU µs", "Server CPU µs", "One write, µs");
+        foreach (LockWorkload workload in workloads)
         {
-            await workload.WarmUpAsync(locks);
-            double[] before = await CountAsync(system.Server, client);
-            LockRun run = await workload.RunAsync(locks, duration);
-            double[] after = await CountAsync(system.Server, client);
+            // The floor for new names is the fewest requests that create and delete the same znodes, with no lock logic.
+            LockSystem[] systems = workload.NewNames ? [sdk, new(sdk.Server, () => Bare(sdk.Server))] : [sdk];
+            foreach (LockSystem system in systems.Append(redis))
+                await workload.WarmUpAsync(system);
 
-            // The disk's speed varies, so the baseline is measured next to each workload.
-            double write = await TimeAsync(async () => await client.SetAsync(Probe, ReadOnlyMemory<byte>.Empty), duration / 4);
-            double read = await TimeAsync(async () => await client.ExistsAsync(Probe), duration / 4);
-            double cycles = run.PerSecond * duration.TotalSeconds;
-            table.Add(
-            [
-                workload.Title,
-                Table.Number(run.PerSecond),
-                .. after.Zip(before, (end, start) => $"{(end - start) / cycles:N2}"),
-                $"{write:N0}",
-                $"{read:N0}",
-            ]);
+            List<double[]>[] results = [.. systems.Select(static _ => new List<double[]>())];
+            Trials redisRates = new();
+            for (int run = 0; run < runs; run++)
+            {
+                foreach ((int index, LockSystem system) in systems.Index())
+                    results[index].Add(await SampleAsync(workload, system, client, duration));
+                redisRates.Add((await workload.RunAsync(redis, duration)).PerSecond);
+            }
+
+            foreach ((int index, List<double[]> samples) in results.Index())
+            {
+                double[] medians = [.. samples[0].Select((_, column) => Trials.MedianOf(samples.Select(sample => sample[column])))];
+                table.Add(
+                [
+                    index == 0 ? workload.Title : "The same as one `multi` and one delete", Table.Number(medians[0]),
+                    Table.Number(redisRates.Median), Table.Ratio(medians[0] / redisRates.Median), .. medians.Skip(1).Select(Table.Number),
+                ]);
+            }
         }
 
-        table.Show();
+        return table;
     }
 
-    /// <summary>
-    /// Adds a baseline to a workload with concurrent new names: the fewest requests that create the same znodes, with no lock logic.
-    /// </summary>
-    private static (LockWorkload, LockSystem)[] WithFloor(LockWorkload workload, LockSystem system) => workload is { NewNames: true, Callers: > 1 }
-        ? [(workload, system), (workload with { Title = "The same as one multi and one delete" }, new(system.Server, () => Bare(system.Server)))]
-        : [(workload, system)];
+    /// <summary>Returns the rate of cycles, the costs per cycle, and the time of a single write just afterward.</summary>
+    private static async Task<double[]> SampleAsync(LockWorkload workload, LockSystem system, CoordinationClient client, TimeSpan duration)
+    {
+        double[] before = await CountAsync(system.Server, client);
+        LockRun run = await workload.RunAsync(system, duration);
+        double[] after = await CountAsync(system.Server, client);
+        double write = await TimeAsync(async () => await client.SetAsync(Probe, ReadOnlyMemory<byte>.Empty), duration / 4);
+        return [run.PerSecond, .. after.Zip(before, (end, start) => (end - start) / (run.PerSecond * duration.TotalSeconds)), write];
+    }
 
     private static LockClient Bare(ServerProcess server)
     {

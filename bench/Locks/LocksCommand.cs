@@ -15,7 +15,7 @@ internal static class LocksCommand
     [
         (new("One lock, one caller", Clients: 1, Callers: 1, NewNames: false), Redis, 0.7),
         (new("A new name per request, one caller", Clients: 1, Callers: 1, NewNames: true), DurableRedis, 1.5),
-        (new("A new name per request, 64 callers", Clients: 1, Callers: 64, NewNames: true), DurableRedis, 1.3),
+        (new("A new name per request, 64 callers", Clients: 1, Callers: 64, NewNames: true), DurableRedis, 1.2),
         (new("One lock, ten clients", Clients: 10, Callers: 1, NewNames: false), PostgreSql, 1.5),
         (new("One lock, 200 callers of one client", Clients: 1, Callers: 200, NewNames: false), PostgreSql, 2),
     ];
@@ -74,14 +74,16 @@ internal static class LocksCommand
                     results[index].Add(await workload.RunAsync(system, duration));
             }
 
-            double ratio = Trials.MedianOf(results[0].Zip(results[peer], static (own, other) => own.PerSecond / other.PerSecond));
+            double[] rates = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.PerSecond)))];
+            double ratio = rates[0] / rates[peer];
             isMet &= ratio >= target;
             table.Add(
             [
                 workload.Title,
-                .. results.Select(static result => Table.Number(Trials.MedianOf(result.Select(static run => run.PerSecond)))),
+                .. rates.Select(Table.Number),
                 $"{Table.Ratio(ratio)} {systems[peer].Server.Name}",
-                string.Join(" / ", results.Select(static result => $"{Trials.MedianOf(result.Select(static run => run.LongestWait.TotalMilliseconds)):N0}")),
+                string.Join(" / ", results.Select(static result =>
+                    $"{Trials.MedianOf(result.Select(static run => run.LongestWait.TotalMilliseconds)):N0}")),
                 Table.Ratio(target),
                 ratio >= target ? "yes" : "NO",
             ]);

@@ -61,14 +61,17 @@ internal static unsafe class TcpDescriptor
         _ = Libc.SetOption(descriptor, TcpLevel, QuickAcknowledgementOption, &value, sizeof(int));
     }
 
-    /// <summary>Sends a small frame in one call.</summary>
-    public static void Send(int descriptor, ReadOnlySpan<byte> frame)
+    /// <summary>Sends all bytes on a blocking socket.</summary>
+    public static void Send(int descriptor, ReadOnlySpan<byte> bytes)
     {
-        fixed (byte* start = frame)
+        while (!bytes.IsEmpty)
         {
-            nint sent = Libc.Send(descriptor, start, frame.Length, Libc.NoSignal);
-            if (sent != frame.Length)
-                throw new IOException($"send: {sent} of {frame.Length} bytes, errno {Marshal.GetLastPInvokeError()}.");
+            nint sent;
+            fixed (byte* start = bytes)
+                sent = Libc.Send(descriptor, start, bytes.Length, Libc.NoSignal);
+            if (sent < 0)
+                throw new IOException($"send: errno {Marshal.GetLastPInvokeError()}.");
+            bytes = bytes[(int)sent..];
         }
     }
 

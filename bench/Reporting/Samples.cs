@@ -7,6 +7,20 @@ internal sealed class Samples
 {
     private readonly List<Sample> _all = [];
 
+    /// <summary>Warms up each side, then samples them in turn. The order alternates, so that no side always follows the same one.</summary>
+    public static Samples[] Alternate(int runs, TimeSpan warmUp, TimeSpan duration, params Func<TimeSpan, Sample>[] sides)
+    {
+        Samples[] samples = [.. sides.Select(static _ => new Samples())];
+        Array.ForEach(sides, side => side(warmUp));
+        for (int run = 0; run < runs; run++)
+        {
+            foreach ((int index, Func<TimeSpan, Sample> side) in run % 2 == 0 ? sides.Index() : sides.Index().Reverse())
+                samples[index].Add(side(duration));
+        }
+
+        return samples;
+    }
+
     public void Add(Sample sample) => _all.Add(sample);
 
     public double PerSecond => Median(sample => sample.PerSecond);

@@ -59,5 +59,7 @@ internal sealed class Table(string title, params string[] columns)
         _ => value.ToString("0.00", CultureInfo.InvariantCulture),
     };
 
+    public static string Percent(double share) => share.ToString("0%", CultureInfo.InvariantCulture);
+
     public static string Ratio(double value) => value.ToString("0.00", CultureInfo.InvariantCulture) + "x";
 }

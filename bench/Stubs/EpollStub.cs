@@ -55,11 +55,13 @@ internal sealed unsafe class EpollStub(StubLog log, bool fsyncs)
     private sealed class Link(int descriptor) : StubLink, IDisposable
     {
         private readonly int _descriptor = descriptor;
-        private readonly byte[] _buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
+        private byte[] _buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
         private int _received;
 
         public bool Receive(StubLoop loop)
         {
+            if (_received == _buffer.Length)
+                Array.Resize(ref _buffer, 2 * _buffer.Length);
             nint count;
             fixed (byte* buffer = _buffer)
                 count = Libc.Receive(_descriptor, buffer + _received, _buffer.Length - _received, Libc.DontWait);

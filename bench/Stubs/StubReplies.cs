@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Stubs;
 
 /// <summary>
-/// Answers requests without a data tree, which is the least work that a server of this protocol can do. It stores the last value written,
-/// so that reads return data of the right size. Only the event loop calls it.
+/// Answers requests without a data tree, which is the least work that a server of this protocol can do. Reads return as many bytes as
+/// the last write had. Only the event loop calls it.
 /// </summary>
 internal sealed class StubReplies
 {
@@ -74,6 +74,7 @@ internal sealed class StubReplies
                 writer.Write(default(ZnodeStat));
                 break;
             case OpCode.Create:
+                Remember(body);
                 writer.WriteBuffer(PathOf(body));
                 break;
             default:
@@ -88,9 +89,7 @@ internal sealed class StubReplies
         ReadOnlySpan<byte> afterPath = body[(sizeof(int) + PathOf(body).Length)..];
         int length = Math.Max(0, BinaryPrimitives.ReadInt32BigEndian(afterPath));
         if (_value.Length != length)
-            _value = afterPath.Slice(sizeof(int), length).ToArray();
-        else
-            afterPath.Slice(sizeof(int), length).CopyTo(_value);
+            _value = new byte[length];
     }
 
     private static ReadOnlySpan<byte> PathOf(ReadOnlySpan<byte> body) =>

@@ -36,7 +36,7 @@ internal sealed class EnsembleProcesses : IDisposable
     /// <param name="settings">More lines for every configuration file.</param>
     public static EnsembleProcesses Launch(string name, Func<string, ProcessStartInfo> start, params string[] settings)
     {
-        int[] ports = Ports();
+        int[] ports = ServerProcess.FreePorts(3 * Size);
         string members = string.Join(
             '\n', settings.Concat(Enumerable.Range(0, Size).Select(i => $"server.{i + 1}=127.0.0.1:{ports[Size + i]}:{ports[(2 * Size) + i]}")));
         List<(string Directory, string Configuration)> prepared = [];
@@ -111,14 +111,6 @@ internal sealed class EnsembleProcesses : IDisposable
         {
             return null;
         }
-    }
-
-    private static int[] Ports()
-    {
-        HashSet<int> ports = [];
-        while (ports.Count < 3 * Size)
-            ports.Add(ServerProcess.FreePort());
-        return [.. ports];
     }
 
     private static string Write(string directory, int clientPort, int id, string members)

@@ -7,9 +7,12 @@ internal static class KnownServers
 {
     private const string ApacheJar = "/usr/share/java/zookeeper.jar";
 
-    // Apache's quorum TLS needs Netty's codec.
-    private const string ApacheClassPath = ApacheJar + ":/usr/share/java/netty-codec.jar";
-    private static string? _published;
+    // Apache's TLS needs parts of Netty that its manifest does not list.
+    private const string ApacheClassPath = ApacheJar + ":/usr/share/java/netty-codec.jar:/usr/share/java/netty-all.jar";
+
+    // A published server that is named in the environment replaces both the JIT build and publishing.
+    private static string? _published =
+        Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") is { Length: > 0 } program ? Path.GetFullPath(program) : null;
 
     /// <summary>The name of this project's server and client in the results.</summary>
     public const string OurName = "Coordination";
@@ -23,10 +26,10 @@ internal static class KnownServers
     public static bool ApacheIsInstalled => File.Exists(ApacheJar);
 
     /// <summary>Starts Debian's Apache ZooKeeper with a 2 GB heap and otherwise the JVM's defaults.</summary>
-    public static ServerProcess Apache()
+    public static ServerProcess Apache(params string[] settings)
     {
         string directory = NewDirectory("apache");
-        return ServerProcess.Start(ApacheName, directory, port => ApacheCommand(WriteConfiguration(directory, port)));
+        return ServerProcess.Start(ApacheName, directory, port => ApacheCommand(WriteConfiguration(directory, port, settings)));
     }
 
     /// <summary>Starts an ensemble of three servers like <see cref="Apache"/>, without waiting for them.</summary>
@@ -45,8 +48,7 @@ internal static class KnownServers
         string directory = NewDirectory("ours");
         return ServerProcess.Start(name, directory, port =>
         {
-            string configuration = WriteConfiguration(directory, port);
-            File.AppendAllLines(configuration, settings);
+            string configuration = WriteConfiguration(directory, port, settings);
             string[] program = environment is null ? OurProgram() : OurBuild();
             return WithEnvironment(Command([.. program, configuration]), environment);
         });
@@ -56,7 +58,7 @@ internal static class KnownServers
     public static ServerProcess Standalone(string name, string program)
     {
         string directory = NewDirectory("ours");
-        return ServerProcess.Start(name, directory, port => Command([program, WriteConfiguration(directory, port)]));
+        return ServerProcess.Start(name, directory, port => Command([program, WriteConfiguration(directory, port, [])]));
     }
 
     /// <summary>Starts the stub server in its own process.</summary>
@@ -75,7 +77,7 @@ internal static class KnownServers
         return info;
     }
 
-    private static string WriteConfiguration(string directory, int port)
+    private static string WriteConfiguration(string directory, int port, IReadOnlyList<string> settings)
     {
         string path = Path.Combine(directory, "zoo.cfg");
         File.WriteAllText(path, $"""
@@ -85,6 +87,7 @@ internal static class KnownServers
             clientPortAddress=127.0.0.1
             maxClientCnxns=0
             admin.enableServer=false
+            {string.Join('\n', settings)}
 
             """);
         return path;
@@ -96,7 +99,7 @@ internal static class KnownServers
     };
 
     /// <summary>Publishes the server with Native AOT and uses that build from now on, unless publishing fails.</summary>
-    public static void UsePublished() => _published = PublishedServer.Publish(RepositoryRoot());
+    public static void UsePublished() => _published ??= PublishedServer.Publish(RepositoryRoot());
 
     private static ProcessStartInfo Command(string[] command) => new(command[0], command[1..]);
 

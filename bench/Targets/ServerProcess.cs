@@ -168,6 +168,14 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
+    public static int[] FreePorts(int count)
+    {
+        HashSet<int> ports = [];
+        while (ports.Count < count)
+            ports.Add(FreePort());
+        return [.. ports];
+    }
+
     // Stay below the ephemeral port range. A client that polls a port in that range eventually connects to itself, which keeps the server
     // from listening.
     public static int FreePort()

@@ -1,0 +1,119 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Bench.Load;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+
+namespace Coordination.Bench.Ensembles;
+
+/// <summary>Compares throughput over TLS with the same build without TLS, and with Apache over TLS.</summary>
+internal sealed class TlsRun : IDisposable
+{
+    private const double TimesApache = 2.5;
+    private const double TimesPlaintext = 0.7;
+    private readonly DirectoryInfo _stores = Directory.CreateTempSubdirectory("coordination-bench-tls-");
+    private readonly string _password = RandomNumberGenerator.GetHexString(16);
+    private readonly X509Certificate2 _certificate;
+    private readonly int _runs;
+    private readonly TimeSpan _duration;
+    private readonly bool _writesPage;
+
+    /// <summary>Creates one self-signed certificate for all servers.</summary>
+    public TlsRun(int runs, TimeSpan duration, bool writesPage)
+    {
+        (_runs, _duration, _writesPage) = (runs, duration, writesPage);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        CertificateRequest request = new("CN=member", key, HashAlgorithmName.SHA256);
+        SubjectAlternativeNameBuilder names = new();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        _certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllBytes($"{_stores.FullName}/member.p12", _certificate.Export(X509ContentType.Pkcs12, _password));
+        File.WriteAllText($"{_stores.FullName}/trust.pem", _certificate.ExportCertificatePem() + "\n");
+    }
+
+    /// <summary>Measures TLS between the members of an ensemble, and returns whether all targets are met.</summary>
+    public bool BetweenMembers()
+    {
+        string[] tls = ["sslQuorum=true", .. Stores("ssl.quorum")];
+        using EnsembleProcesses secure = KnownServers.OurEnsemble(tls);
+        using EnsembleProcesses plain = KnownServers.OurEnsemble();
+        using EnsembleProcesses apache = KnownServers.ApacheEnsemble(tls);
+        return Compare(
+            "quorum-tls",
+            [new(Workload.Create, 10, 10, 100), new(Workload.Set, 10, 10, 100), new(Workload.Set, 10, 100, 100)],
+            [secure.AwaitAll().Target, plain.AwaitAll().Target, apache.AwaitAll().Target],
+            hasTargets: true);
+    }
+
+    /// <summary>Measures TLS between clients and a standalone server. These rows have no targets.</summary>
+    public bool ToClients()
+    {
+        string[] Settings(int port) =>
+        [
+            $"secureClientPort={port}", "secureClientPortAddress=127.0.0.1", "ssl.clientAuth=none",
+            "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", .. Stores("ssl"),
+        ];
+
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = "127.0.0.1",
+            CertificateChainPolicy = new()
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { _certificate },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        };
+        LoadTarget Secure(ServerProcess server, int port) => new(server.EndPoint, server.Id) { Tls = (new(IPAddress.Loopback, port), options) };
+
+        (int ownPort, int apachePort) = (ServerProcess.FreePort(), ServerProcess.FreePort());
+        using ServerProcess own = KnownServers.Ours(KnownServers.OurName, Settings(ownPort));
+        using ServerProcess apache = KnownServers.Apache(Settings(apachePort));
+        return Compare(
+            "client-tls",
+            [new(Workload.Get, 10, 10, 100), new(Workload.Get, 1, 1, 100), new(Workload.Set, 10, 10, 100)],
+            [Secure(own, ownPort), new(own.EndPoint, own.Id), Secure(apache, apachePort)],
+            hasTargets: false);
+    }
+
+    public void Dispose()
+    {
+        _certificate.Dispose();
+        _stores.Delete(recursive: true);
+    }
+
+    private string[] Stores(string prefix) =>
+    [
+        $"{prefix}.keyStore.location={_stores.FullName}/member.p12",
+        $"{prefix}.keyStore.password={_password}",
+        $"{prefix}.trustStore.location={_stores.FullName}/trust.pem",
+    ];
+
+    private bool Compare(string section, Cell[] cells, LoadTarget[] targets, bool hasTargets)
+    {
+        var table = new Table(
+            "Operations per second (medians)", "Workload", $"{KnownServers.OurName} with TLS, operations/s", "Without TLS", "Ratio",
+            $"{KnownServers.ApacheName} with TLS", "Ratio", "Generator CPU", Table.MetColumn);
+        bool areMet = true;
+        foreach (Cell cell in cells)
+        {
+            Samples[] samples = Samples.Alternate(_runs, 4 * _duration, _duration, [.. targets.Select(Func<TimeSpan, Sample> (target) =>
+                duration => new LoadDriver(target).Drive(cell, duration))]);
+            (double secure, double plain, double apache) = (samples[0].PerSecond, samples[1].PerSecond, samples[2].PerSecond);
+            bool isMet = !hasTargets || (secure / plain >= TimesPlaintext && secure / apache >= TimesApache);
+            areMet &= isMet;
+            table.Add(
+                $"{cell.Workload.ToString().ToLowerInvariant()} {cell.Sessions}x{cell.Pipeline}", Table.Number(secure), Table.Number(plain),
+                Table.Ratio(secure / plain), Table.Number(apache), Table.Ratio(secure / apache), Table.Percent(samples[0].GeneratorLoad),
+                isMet ? "yes" : "NO");
+        }
+
+        table.Show();
+        if (_writesPage)
+            BenchmarkPage.Replace(section, $"Medians of {_runs} runs of {_duration.TotalSeconds:0.##} s.", table);
+        return areMet;
+    }
+}
