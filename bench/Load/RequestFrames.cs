@@ -10,15 +10,15 @@ namespace Coordination.Bench.Load;
 /// </summary>
 internal sealed class RequestFrames
 {
-    /// <summary>The znode whose children are listed.</summary>
-    public const string ListParent = "/bench/list";
-
     private const int XidOffset = sizeof(int);
     private const int PathOffset = sizeof(int) + RequestHeader.Size + sizeof(int);
+
+    // Its xid stays 0, so a session does not count its reply as an operation.
+    private static readonly byte[] Sync = Frame(OpCode.Sync, new SyncRequest("/"));
+
     private readonly byte[] _get;
     private readonly byte[] _set;
     private readonly byte[] _create;
-    private readonly byte[] _list = Frame(OpCode.GetChildren, new GetChildrenRequest(ListParent, Watch: false));
     private readonly byte[] _delete;
     private readonly int _serialOffset;
 
@@ -45,13 +45,18 @@ internal sealed class RequestFrames
     /// <summary>Writes one request and returns its length.</summary>
     public int Write(Workload workload, int xid, long serial, Span<byte> target)
     {
+        if (workload == Workload.SyncedGet)
+        {
+            Sync.CopyTo(target);
+            return Sync.Length + Write(Workload.Get, xid, serial, target[Sync.Length..]);
+        }
+
         byte[] source = workload switch
         {
             Workload.Get => _get,
             Workload.Set => _set,
             Workload.Mixed => serial % 10 == 9 ? _set : _get,
             Workload.Create => _create,
-            Workload.List => _list,
             _ => _delete,
         };
         source.CopyTo(target);

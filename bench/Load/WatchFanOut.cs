@@ -70,7 +70,6 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
             Seconds = seconds,
             P50 = untilLast.Percentile(0.50),
             P99 = untilLast.Percentile(0.99),
-            P999 = untilLast.Percentile(0.999),
             ServerCpu = cpu * 1e6 / ((long)rounds * watchers),
             GeneratorLoad = own.TotalSeconds / seconds,
             ResidentBytes = ProcessUsage.Of(serverProcess).ResidentBytes,
@@ -88,7 +87,7 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
     /// Sleeps briefly so that more frames arrive. Otherwise every event would wake the load generator, at the cost of the server's core.
     /// That cost exists only because both run on one machine.
     /// </summary>
-    private static unsafe void Gather()
+    public static unsafe void Gather()
     {
         long* pause = stackalloc long[2] { 0, PauseNanoseconds };
         _ = Libc.Sleep(pause, null);

@@ -7,6 +7,20 @@ internal sealed class Samples
 {
     private readonly List<Sample> _all = [];
 
+    /// <summary>Warms up each side, then samples them in turn. The order alternates, so that no side always follows the same one.</summary>
+    public static Samples[] Alternate(int runs, TimeSpan warmUp, TimeSpan duration, params Func<TimeSpan, Sample>[] sides)
+    {
+        Samples[] samples = [.. sides.Select(static _ => new Samples())];
+        Array.ForEach(sides, side => side(warmUp));
+        for (int run = 0; run < runs; run++)
+        {
+            foreach ((int index, Func<TimeSpan, Sample> side) in run % 2 == 0 ? sides.Index() : sides.Index().Reverse())
+                samples[index].Add(side(duration));
+        }
+
+        return samples;
+    }
+
     public void Add(Sample sample) => _all.Add(sample);
 
     public double PerSecond => Median(sample => sample.PerSecond);
@@ -15,22 +29,9 @@ internal sealed class Samples
 
     public double P99 => Median(sample => sample.P99);
 
-    public double P999 => Median(sample => sample.P999);
-
     public double ServerCpu => Median(sample => sample.ServerCpu);
-
-    public double Switches => Median(sample => sample.Switches);
 
     public double GeneratorLoad => Median(sample => sample.GeneratorLoad);
 
-    public double ResidentMegabytes => Median(sample => sample.ResidentBytes) / (1024 * 1024);
-
-    private double Median(Func<Sample, double> figure)
-    {
-        double[] sorted = [.. _all.Select(figure).Order()];
-        if (sorted.Length == 0)
-            return double.NaN;
-        int middle = sorted.Length / 2;
-        return sorted.Length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-    }
+    private double Median(Func<Sample, double> figure) => Trials.MedianOf(_all.Select(figure));
 }

@@ -28,10 +28,7 @@ internal sealed class EnsembleProcesses : IDisposable
     public IReadOnlyList<IPEndPoint> EndPoints => [.. Servers.Select(static server => server.EndPoint)];
 
     /// <summary>All servers as one target of a load.</summary>
-    public LoadTarget Target => TargetOf(Size);
-
-    /// <summary>A load target that opens sessions only on the first servers, but counts the resource usage of all.</summary>
-    public LoadTarget TargetOf(int servers) => new([.. EndPoints.Take(servers)], [.. Servers.Select(static server => server.Id)]);
+    public LoadTarget Target => new(EndPoints, [.. Servers.Select(static server => server.Id)]);
 
     /// <summary>Starts three servers at the same time, without waiting for them.</summary>
     /// <param name="name">The name in the results.</param>
@@ -39,7 +36,7 @@ internal sealed class EnsembleProcesses : IDisposable
     /// <param name="settings">More lines for every configuration file.</param>
     public static EnsembleProcesses Launch(string name, Func<string, ProcessStartInfo> start, params string[] settings)
     {
-        int[] ports = Ports();
+        int[] ports = ServerProcess.FreePorts(3 * Size);
         string members = string.Join(
             '\n', settings.Concat(Enumerable.Range(0, Size).Select(i => $"server.{i + 1}=127.0.0.1:{ports[Size + i]}:{ports[(2 * Size) + i]}")));
         List<(string Directory, string Configuration)> prepared = [];
@@ -114,14 +111,6 @@ internal sealed class EnsembleProcesses : IDisposable
         {
             return null;
         }
-    }
-
-    private static int[] Ports()
-    {
-        HashSet<int> ports = [];
-        while (ports.Count < 3 * Size)
-            ports.Add(ServerProcess.FreePort());
-        return [.. ports];
     }
 
     private static string Write(string directory, int clientPort, int id, string members)
