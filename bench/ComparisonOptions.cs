@@ -21,7 +21,7 @@ internal sealed record ComparisonOptions
     /// <summary>The command line, which is written to the page with the results.</summary>
     public required string CommandLine { get; init; }
 
-    /// <summary>The section of docs/benchmarks.md that receives the table, or null for none.</summary>
+    /// <summary>The section of docs/internals/benchmarks.md that receives the table, or null for none.</summary>
     public required string? MarkdownSection { get; init; }
 
     /// <summary>Every workload with 1, 10 and 100 sessions. The 1 KiB value is measured only with 10 sessions.</summary>

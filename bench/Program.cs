@@ -14,10 +14,10 @@ using Coordination.Bench.Targets;
 var runs = new Option<int>("--runs") { Description = "Number of runs per workload. The median is reported.", DefaultValueFactory = _ => 5 };
 var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 1.5 };
 var quick = new Option<bool>("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
-var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
 var section = new Option<string>("--section")
 {
-    Description = "The section of docs/benchmarks.md that --markdown replaces.",
+    Description = "The section of docs/internals/benchmarks.md that --markdown replaces.",
     DefaultValueFactory = _ => "compare",
 };
 var few = new Option<bool>("--few") { Description = "Run only the workloads with 100-byte values and at most 10 sessions." };
@@ -59,7 +59,7 @@ stubServer.SetAction(arguments =>
     new EpollStub(log, arguments.GetValue(fsync)).Run(arguments.GetValue(port));
 });
 
-var root = new RootCommand("Benchmarks for Coordination. See docs/benchmarks.md for the method.") { compare, stubServer };
+var root = new RootCommand("Benchmarks for Coordination. See docs/internals/benchmarks.md for the method.") { compare, stubServer };
 root.Add(BarsCommand.Create(args));
 root.Add(PairedCommand.Create());
 root.Add(EnsembleCommand.Create(args));

@@ -18,7 +18,7 @@ internal static class ScrapeCommand
         var seconds = new Option<int>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 2 };
         var znodes = new Option<int>("--znodes") { Description = "Znodes to create first.", DefaultValueFactory = _ => 1_000_000 };
         var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("scrape", "Measure what a Prometheus scrape per second costs.") { runs, seconds, znodes, jit, markdown };
         command.SetAction(async (arguments, _) =>
         {

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Coordination. docs/alerts.md says what to do about each alert.
+# Prometheus alert rules for Coordination. docs/server/alerts.md says what to do about each alert.
 # The rules select the jobs "coordination" and "zookeeper". If your job has another name, replace the selector throughout.
 groups:
   - name: coordination
@@ -9,91 +9,91 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is down or does not answer scrapes."
-          runbook: docs/alerts.md#coordinationserverdown
+          runbook: docs/server/alerts.md#coordinationserverdown
       - alert: CoordinationServerFailed
         expr: unrecoverable_error_count{job=~"coordination|zookeeper"} > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has failed and accepts no requests."
-          runbook: docs/alerts.md#coordinationserverfailed
+          runbook: docs/server/alerts.md#coordinationserverfailed
       - alert: CoordinationNotReady
         expr: ready{job=~"coordination|zookeeper"} == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot commit writes."
-          runbook: docs/alerts.md#coordinationnotready
+          runbook: docs/server/alerts.md#coordinationnotready
       - alert: CoordinationFollowerMissing
         expr: learner_synced{job=~"coordination|zookeeper"} == 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Member {{ $labels.key }} is not in sync with {{ $labels.instance }}."
-          runbook: docs/alerts.md#coordinationfollowermissing
+          runbook: docs/server/alerts.md#coordinationfollowermissing
       - alert: CoordinationFollowerLagging
         expr: learner_lag_time{job=~"coordination|zookeeper"} > 1000
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: "Member {{ $labels.key }} takes more than a second to acknowledge proposals."
-          runbook: docs/alerts.md#coordinationfollowerlagging
+          runbook: docs/server/alerts.md#coordinationfollowerlagging
       - alert: CoordinationFrequentElections
         expr: increase(looking_count{job=~"coordination|zookeeper"}[15m]) > 5
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} lost its leader more than five times in 15 minutes."
-          runbook: docs/alerts.md#coordinationfrequentelections
+          runbook: docs/server/alerts.md#coordinationfrequentelections
       - alert: CoordinationDataDiverged
         expr: digest_mismatches_count{job=~"coordination|zookeeper"} > 0
         labels: { severity: critical }
         annotations:
           summary: "The tree of {{ $labels.instance }} did not match a recorded digest."
-          runbook: docs/alerts.md#coordinationdatadiverged
+          runbook: docs/server/alerts.md#coordinationdatadiverged
       - alert: CoordinationSlowFsync
         expr: rate(fsynctime_sum{job=~"coordination|zookeeper"}[5m]) / rate(fsynctime_count{job=~"coordination|zookeeper"}[5m]) > 100
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "An fsync on {{ $labels.instance }} takes more than 100 ms on average."
-          runbook: docs/alerts.md#coordinationslowfsync
+          runbook: docs/server/alerts.md#coordinationslowfsync
       - alert: CoordinationDiskFull
         expr: increase(disk_rejected_writes{job=~"coordination|zookeeper"}[5m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} rejects writes because a disk is nearly full."
-          runbook: docs/alerts.md#coordinationdiskfull
+          runbook: docs/server/alerts.md#coordinationdiskfull
       - alert: CoordinationMemoryNearlyFull
         expr: memory_tree_bytes{job=~"coordination|zookeeper"} / memory_tree_limit_bytes{job=~"coordination|zookeeper"} > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The tree of {{ $labels.instance }} uses more than 80% of its memory limit."
-          runbook: docs/alerts.md#coordinationmemorynearlyfull
+          runbook: docs/server/alerts.md#coordinationmemorynearlyfull
       - alert: CoordinationDescriptorsNearlyExhausted
         expr: open_file_descriptor_count{job=~"coordination|zookeeper"} / max_file_descriptor_count{job=~"coordination|zookeeper"} > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} uses more than 80% of its file descriptors."
-          runbook: docs/alerts.md#coordinationdescriptorsnearlyexhausted
+          runbook: docs/server/alerts.md#coordinationdescriptorsnearlyexhausted
       - alert: CoordinationConnectionsRejected
         expr: rate(connection_rejected{job=~"coordination|zookeeper"}[2m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps rejecting connections."
-          runbook: docs/alerts.md#coordinationconnectionsrejected
+          runbook: docs/server/alerts.md#coordinationconnectionsrejected
       - alert: CoordinationOverloaded
         expr: rate(request_throttle_wait_count{job=~"coordination|zookeeper"}[2m]) > 1
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps pausing clients because too many requests are outstanding."
-          runbook: docs/alerts.md#coordinationoverloaded
+          runbook: docs/server/alerts.md#coordinationoverloaded
       - alert: CoordinationCertificateExpiring
         expr: tls_certificate_expiry_seconds{job=~"coordination|zookeeper"} < 14 * 24 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.key }} certificate of {{ $labels.instance }} expires within 14 days, or has expired."
-          runbook: docs/alerts.md#coordinationcertificateexpiring
+          runbook: docs/server/alerts.md#coordinationcertificateexpiring

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the randomized tests at their full counts (500 kill rounds and so on) and all benchmarks, and rewrites the tables of
-# docs/benchmarks.md. It takes hours and needs an otherwise idle machine.
+# docs/internals/benchmarks.md. It takes hours and needs an otherwise idle machine.
 #
 #   eng/prove.sh standalone      one server: behavior, storage, load, hostile clients, speed
 #   eng/prove.sh ensemble        several servers: consensus, simulator, kills, mixed ensembles with Apache

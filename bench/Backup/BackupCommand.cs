@@ -26,7 +26,7 @@ internal static class BackupCommand
         var runs = new Option<int>("--runs") { Description = "Number of backups.", DefaultValueFactory = _ => 5 };
         var znodes = new Option<int>("--znodes") { Description = "Znodes to create first.", DefaultValueFactory = _ => 1_000_000 };
         var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("backup", "Measure the longest write during a backup.") { runs, znodes, jit, markdown };
         command.SetAction(async (arguments, _) =>
         {

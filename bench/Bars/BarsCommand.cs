@@ -14,7 +14,7 @@ internal static class BarsCommand
         var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 0.8 };
         var few = new Option<bool>("--few") { Description = "Run a short smoke test. The results are not meaningful." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var only = new Option<string[]>("--only")
         {
             Description = "Run only workloads whose names contain one of these words. Skips the startup, snapshot and memory workloads.",

@@ -20,7 +20,7 @@ internal static class ChangesCommand
             Description = "Measure only the readers whose names contain one of these words.",
             AllowMultipleArgumentsPerToken = true,
         };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("changes", "Measure the cost of a change at two sizes. Exits with 1 if a target is missed.")
         {
             runs, only, markdown,

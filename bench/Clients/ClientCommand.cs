@@ -14,7 +14,7 @@ internal static class ClientCommand
         var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double>("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => 2 };
         var quick = new Option<bool>("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("client", "Compare the SDK with Curator and the Java client. Exits with 1 if a target is missed.")
         {
             runs, seconds, quick, markdown,

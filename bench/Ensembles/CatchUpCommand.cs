@@ -48,7 +48,7 @@ internal static class CatchUpCommand
         var onlyOurs = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
         var onlyUnderLoad = new Option<bool>("--only-under-load") { Description = "Measure only restarts with different value sizes." };
         var jit = new Option<bool>("--jit") { Description = "Measure the server as built, without publishing it with Native AOT." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("catchup", "Measure how fast a lagging follower catches up, and the effect on write latency.")
         {
             runs, znodes, transactions, seconds, onlyOurs, onlyUnderLoad, jit, markdown,

@@ -24,7 +24,7 @@ internal static class CatchUpUnderLoad
 
     /// <param name="runs">The number of restarts for each value size.</param>
     /// <param name="withApache">Whether to measure Apache ZooKeeper too. Without it, there is no target.</param>
-    /// <param name="commandLine">The command line to record in docs/benchmarks.md, or null to leave that page alone.</param>
+    /// <param name="commandLine">The command line to record in docs/internals/benchmarks.md, or null to leave that page alone.</param>
     /// <returns>The number of targets that were missed.</returns>
     public static int Run(int runs, bool withApache, string? commandLine)
     {

@@ -20,7 +20,7 @@ internal static class EnsembleCommand
         var quick = new Option<bool>("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
         var onlyOurs = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
         var quorumTls = new Option<bool>("--quorum-tls") { Description = "Measure write throughput with TLS between members instead." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var only = new Option<string[]>("--only")
         {
             Description = "Run only workloads whose names contain one of these words.",

@@ -27,7 +27,7 @@ internal static class ScalingCommand
             Description = "CPU quota per server, as a fraction of one core.",
             DefaultValueFactory = _ => 0.1,
         };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("scaling", "Measure how read throughput scales with the number of servers, each under a CPU quota.")
         {
             runs, seconds, share, markdown,

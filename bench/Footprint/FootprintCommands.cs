@@ -13,7 +13,7 @@ internal static class FootprintCommands
     public static Command Memory(string[] typed)
     {
         var few = new Option<bool>("--few") { Description = "Run a small smoke test. The results are not meaningful." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
         var command = new Command("memory", "Compare memory per znode, watch and connection with Apache ZooKeeper.")
         {
@@ -30,7 +30,7 @@ internal static class FootprintCommands
     public static Command Start(string[] typed)
     {
         var few = new Option<bool>("--few") { Description = "Run a small smoke test. The results are not meaningful." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var runs = new Option<int>("--runs") { Description = "Number of runs. The median is reported.", DefaultValueFactory = _ => 5 };
         var command = new Command("start", "Compare startup time with Apache ZooKeeper.") { few, markdown, runs };
         command.SetAction(arguments => Report(

@@ -31,7 +31,7 @@ internal static class LocksCommand
             DefaultValueFactory = _ => [.. Enumerable.Range(1, Rows.Length)],
         };
         var jit = new Option<bool>("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
-        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/benchmarks.md." };
+        var markdown = new Option<bool>("--markdown") { Description = "Also write the results to docs/internals/benchmarks.md." };
         var command = new Command("locks", "Compare locks with DistributedLock on Redis and PostgreSQL.") { runs, seconds, rows, jit, markdown };
         command.Add(LockCostsCommand.Create([.. Rows.Select(static row => row.Workload)]));
         command.SetAction(async (arguments, _) =>

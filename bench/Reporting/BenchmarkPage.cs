@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Coordination.Bench.Reporting;
 
-/// <summary>Updates docs/benchmarks.md. Each command replaces only the text between its own two markers.</summary>
+/// <summary>Updates docs/internals/benchmarks.md. Each command replaces only the text between its own two markers.</summary>
 internal static class BenchmarkPage
 {
     /// <summary>Replaces a section, or appends it under its own heading if the page has no markers for it.</summary>
     public static void Replace(string repositoryRoot, string section, string content)
     {
-        string path = Path.Combine(repositoryRoot, "docs", "benchmarks.md");
+        string path = Path.Combine(repositoryRoot, "docs", "internals", "benchmarks.md");
         string begin = $"<!-- begin {section} -->";
         string end = $"<!-- end {section} -->";
         string page = File.Exists(path) ? File.ReadAllText(path) : "# Benchmarks\n";

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Coordination.Bench.Targets;
 
 /// <summary>
-/// Publishes the server as one Native AOT executable, as users install it (docs/running.md). The JIT build compiles during startup, which
+/// Publishes the server as one Native AOT executable, as users install it (docs/server/running.md). The JIT build compiles during startup, which
 /// noticeably slows three servers on two cores.
 /// </summary>
 internal static class PublishedServer

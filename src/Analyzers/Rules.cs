@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Coordination.Analyzers;
 
-/// <summary>The diagnostics that the analyzers report. <c>docs/analyzers.md</c> explains each one.</summary>
+/// <summary>The diagnostics that the analyzers report. <c>docs/sdk/analyzers.md</c> explains each one.</summary>
 internal static class Rules
 {
     /// <summary>An acquired handle is never released.</summary>

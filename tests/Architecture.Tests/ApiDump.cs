@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Lists the public API of an assembly for docs/api: sorted, one line per member.</summary>
+/// <summary>Lists the public API of an assembly for tests/Architecture.Tests/PublicApi: sorted, one line per member.</summary>
 internal static class ApiDump
 {
     private static readonly SymbolDisplayFormat TypeFormat = new(

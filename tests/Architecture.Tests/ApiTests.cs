@@ -16,12 +16,12 @@ public sealed class ApiTests
         "Orleans", "AspNetCore", "Caching",
     ];
 
-    /// <summary>A change of the public API shows up as a change of a file under docs/api, which a reviewer sees.</summary>
+    /// <summary>A change of the public API shows up as a change of a file under tests/Architecture.Tests/PublicApi, which a reviewer sees.</summary>
     [Theory]
     [MemberData(nameof(Packages))]
     public void The_public_api_is_the_approved_one(string package)
     {
-        string relative = $"docs/api/Coordination.{package}.txt";
+        string relative = $"tests/Architecture.Tests/PublicApi/Coordination.{package}.txt";
         string path = Path.Combine(Repository.Root, relative);
         string actual = ApiDump.Of($"Coordination.{package}");
         if (Environment.GetEnvironmentVariable(UpdateVariable) == "1")

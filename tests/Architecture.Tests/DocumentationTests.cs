@@ -28,7 +28,7 @@ public sealed partial class DocumentationTests
     public void Every_file_named_in_the_architecture_page_exists()
     {
         string[] homes = ["", "src/Server", "src/Client", "src/Protocol", "src/Recipes"];
-        string[] named = [.. Source.Matches(Repository.Text("docs/architecture.md")).Select(match => match.Groups["file"].Value).Distinct()];
+        string[] named = [.. Source.Matches(Repository.Text("docs/internals/architecture.md")).Select(match => match.Groups["file"].Value).Distinct()];
 
         Rule.HasNoViolations(named.Where(file => !homes.Any(home => File.Exists(Path.Combine(Repository.Root, home, file)))));
         Assert.NotEmpty(named);

@@ -3,10 +3,10 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>docs/log-events.md lists every <c>[LoggerMessage]</c> in the sources. <c>UPDATE_API=1</c> regenerates its tables.</summary>
+/// <summary>docs/reference/log-events.md lists every <c>[LoggerMessage]</c> in the sources. <c>UPDATE_API=1</c> regenerates its tables.</summary>
 public sealed class LogEventsTests
 {
-    private const string Page = "docs/log-events.md";
+    private const string Page = "docs/reference/log-events.md";
 
     /// <summary>The projects that log. Each has a section on the page and the category <c>Coordination.{project}</c>.</summary>
     private static readonly string[] Projects = ["Caching", "Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];

@@ -5,7 +5,7 @@ namespace Coordination.Architecture.Tests;
 /// <summary>The metrics reference lists exactly the instruments that the product creates.</summary>
 public sealed class MetricsDocumentTests
 {
-    private const string Document = "docs/metrics.md";
+    private const string Document = "docs/reference/metrics.md";
 
     /// <summary>The title of the first column of each table of instruments.</summary>
     private static readonly string[] Tables = ["Client instrument", "Recipe instrument", "Server instrument"];

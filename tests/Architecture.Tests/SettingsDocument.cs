@@ -4,10 +4,10 @@ using Coordination.Server.Configuration;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Generates the tables of docs/configuration.md from the server's settings.</summary>
+/// <summary>Generates the tables of docs/reference/configuration.md from the server's settings.</summary>
 internal static class SettingsDocument
 {
-    public const string Path = "docs/configuration.md";
+    public const string Path = "docs/reference/configuration.md";
 
     /// <summary>Each table, with the heading of its section.</summary>
     public static IEnumerable<(string Heading, string Table)> Tables() =>

@@ -5,7 +5,7 @@ using Coordination.Server.Configuration;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>docs/configuration.md matches the server's settings. <c>UPDATE_API=1</c> regenerates its tables.</summary>
+/// <summary>docs/reference/configuration.md matches the server's settings. <c>UPDATE_API=1</c> regenerates its tables.</summary>
 public sealed class SettingsTests
 {
     [Fact]

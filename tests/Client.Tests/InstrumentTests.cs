@@ -26,7 +26,7 @@ public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixtur
         };
         listener.Start();
 
-        string[] page = await File.ReadAllLinesAsync(Path.Combine(Root(), "docs", "metrics.md"), Cancellation);
+        string[] page = await File.ReadAllLinesAsync(Path.Combine(Root(), "docs", "reference", "metrics.md"), Cancellation);
         IEnumerable<string> documented = page
             .Where(static line => line.StartsWith("| `coordination.", StringComparison.Ordinal))
             .Select(static line => line.Split('|'))
@@ -83,7 +83,7 @@ public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixtur
     private static string Root()
     {
         string? at = AppContext.BaseDirectory;
-        while (at is not null && !File.Exists(Path.Combine(at, "docs", "metrics.md")))
+        while (at is not null && !File.Exists(Path.Combine(at, "docs", "reference", "metrics.md")))
             at = Path.GetDirectoryName(at);
         return at ?? throw new DirectoryNotFoundException("The documentation is not above the tests.");
     }

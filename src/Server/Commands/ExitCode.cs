@@ -3,7 +3,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Commands;
 
-/// <summary>The exit codes of the executable. docs/running.md documents them.</summary>
+/// <summary>The exit codes of the executable. docs/server/running.md documents them.</summary>
 internal static class ExitCode
 {
     /// <summary>The server stopped gracefully.</summary>

@@ -15,7 +15,7 @@ internal static class ServerCommandLine
         A coordination server that is compatible with Apache ZooKeeper's protocol and data files.
 
         Without a configuration file, the server listens on 127.0.0.1:2181 and stores its data in ./data. Use -Dname=value to override
-        a setting; docs/configuration.md lists the names. SIGTERM and SIGINT stop the server gracefully.
+        a setting; docs/reference/configuration.md lists the names. SIGTERM and SIGINT stop the server gracefully.
 
         Exit codes: 0 stopped gracefully, 1 unexpected error, 2 invalid configuration or command line, 3 data directory in use,
         4 damaged or missing data, 5 cannot listen on an address, 10 disk failure.

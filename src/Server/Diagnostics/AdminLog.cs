@@ -36,7 +36,7 @@ internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
 
     [LoggerMessage(762, LogLevel.Warning,
         "coordination.adminUsers is not set, so any client that can change the ACL of / can let itself download a snapshot, restore "
-        + "one or transfer leadership through the AdminServer. Set coordination.adminUsers=super. See docs/admin-server.md")]
+        + "one or transfer leadership through the AdminServer. Set coordination.adminUsers=super. See docs/server/admin-server.md")]
     private static partial void LogAdminUsersNotSet(ILogger logger);
 
     [LoggerMessage(880, LogLevel.Information, "The AdminServer is listening on {Scheme}://{Endpoint}")]

@@ -11,6 +11,6 @@ internal static partial class IdentityLog
 
     [LoggerMessage(761, LogLevel.Warning,
         "The ensemble has no identity, so members with foreign data are not kept out. The identity belongs in /zookeeper, but a client "
-        + "set that znode in transaction 0x{Zxid:x}. The client's value is kept. See docs/repair.md")]
+        + "set that znode in transaction 0x{Zxid:x}. The client's value is kept. See docs/server/repair.md")]
     public static partial void LogIdentityLost(ILogger logger, long zxid);
 }

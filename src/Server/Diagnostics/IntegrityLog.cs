@@ -57,19 +57,19 @@ internal sealed partial class IntegrityLog(ILogger logger)
 
     [LoggerMessage(759, LogLevel.Warning,
         "This member's data is a copy of a restore. It does not vote until it hears the member that was restored first, before that member "
-        + "has led, or until it has synchronized with a leader. Start the other members. See 'Joined members' in docs/backup.md")]
+        + "has led, or until it has synchronized with a leader. Start the other members. See 'Joined members' in docs/server/backup.md")]
     private static partial void LogAwaitsRestoredMember(ILogger logger);
 
     [LoggerMessage(740, LogLevel.Error,
         "Server {Sid} and this member have data of different ensembles: {Detail}. They refuse each other and keep their data. Delete "
         + "nothing: if emptied members have elected a leader, the member that stays out has the only copy of the earlier data. If it has "
-        + "the wrong volume, mount the right one. See 'Foreign data' in docs/repair.md")]
+        + "the wrong volume, mount the right one. See 'Foreign data' in docs/server/repair.md")]
     private static partial void LogForeignMember(ILogger logger, long sid, string detail);
 
     [LoggerMessage(741, LogLevel.Error,
         "Refused to follow server {Sid}: {Detail}. This member keeps its files, which may be the only copy of acknowledged writes, and "
         + "stays out. Either rebuild the other members from this one, or create the file 'accept-data-loss' in its dataDir and restart "
-        + "it. See 'The leader lacks committed writes' in docs/repair.md")]
+        + "it. See 'The leader lacks committed writes' in docs/server/repair.md")]
     private static partial void LogLeaderRefused(ILogger logger, long sid, string detail);
 
     [LoggerMessage(742, LogLevel.Error,
@@ -79,7 +79,7 @@ internal sealed partial class IntegrityLog(ILogger logger)
 
     [LoggerMessage(743, LogLevel.Error,
         "This member's data cannot be used: {Reason}. The member does not vote or serve until it has copied the leader's data. Leave its "
-        + "files in place. If the undamaged members are not a quorum, see 'Too many members are damaged' in docs/repair.md")]
+        + "files in place. If the undamaged members are not a quorum, see 'Too many members are damaged' in docs/server/repair.md")]
     private static partial void LogNeedsRepair(ILogger logger, string reason);
 
     [LoggerMessage(744, LogLevel.Warning,
@@ -95,12 +95,12 @@ internal sealed partial class IntegrityLog(ILogger logger)
     [LoggerMessage(746, LogLevel.Error,
         "The members' trees differ, and no quorum agrees on one digest: {Detail}. Clients can read different data from different "
         + "members. No member discards anything. Start any member that is down and still has its data. A copy of another member's "
-        + "tree decides nothing. See 'The trees differ' in docs/repair.md")]
+        + "tree decides nothing. See 'The trees differ' in docs/server/repair.md")]
     private static partial void LogDigestsDisagree(ILogger logger, string detail);
 
     [LoggerMessage(747, LogLevel.Warning,
         "This member has no data, and does not found a new ensemble because server {Sid} has history, which may be the only copy. That "
-        + "server's log says why it does not lead. See 'Empty members wait' in docs/repair.md")]
+        + "server's log says why it does not lead. See 'Empty members wait' in docs/server/repair.md")]
     private static partial void LogHistoryElsewhere(ILogger logger, long sid);
 
     [LoggerMessage(755, LogLevel.Warning,
@@ -110,6 +110,6 @@ internal sealed partial class IntegrityLog(ILogger logger)
 
     [LoggerMessage(756, LogLevel.Error,
         "This member stays out until it is restarted, because its voter {Sid} serves another ensemble, and clients must not reach both. "
-        + "Decide which data to keep. See 'Foreign data' in docs/repair.md")]
+        + "Decide which data to keep. See 'Foreign data' in docs/server/repair.md")]
     private static partial void LogOtherEnsembleServes(ILogger logger, long sid);
 }

@@ -69,12 +69,12 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
 
     [LoggerMessage(832, LogLevel.Information,
         "Rejected {Remote}: after a restore, no session is opened until the earlier ones have timed out (maxSessionTimeout). "
-        + "That takes up to {Remaining} more. See docs/backup.md")]
+        + "That takes up to {Remaining} more. See docs/server/backup.md")]
     private static partial void LogSessionHeld(ILogger logger, IPEndPoint remote, TimeSpan remaining);
 
     [LoggerMessage(833, LogLevel.Warning,
         "After the restore, no session opens for up to {Remaining}, because clients of the old ensemble may still rely on their locks. If "
-        + "all of them have stopped, run 'coordination end-hold'. See docs/backup.md")]
+        + "all of them have stopped, run 'coordination end-hold'. See docs/server/backup.md")]
     private static partial void LogHoldBegan(ILogger logger, TimeSpan remaining);
 
     [LoggerMessage(930, LogLevel.Warning,

@@ -36,17 +36,17 @@ internal sealed partial class ServerLog
 
     [LoggerMessage(420, LogLevel.Warning,
         "The tree uses {Bytes} of the {Limit} bytes of memory that it may use. At the limit, writes that grow it are rejected. Delete "
-        + "znodes, give the server more memory, or set coordination.memoryLimitInKb. See docs/memory.md")]
+        + "znodes, give the server more memory, or set coordination.memoryLimitInKb. See docs/server/memory.md")]
     private static partial void LogTreeLarge(ILogger logger, long bytes, long limit);
 
     [LoggerMessage(421, LogLevel.Error,
         "Memory is nearly full: the tree uses {Bytes} of the {Limit} bytes that it may use. Delete znodes, give the server more "
-        + "memory, or set coordination.memoryLimitInKb. See docs/memory.md")]
+        + "memory, or set coordination.memoryLimitInKb. See docs/server/memory.md")]
     private static partial void LogTreeNearlyFull(ILogger logger, long bytes, long limit);
 
     [LoggerMessage(422, LogLevel.Error,
         "Rejected a write (error -119) because it would grow the tree beyond its memory limit of {Limit} bytes; {Count} rejected since "
-        + "startup. Delete znodes, give the server more memory, or set coordination.memoryLimitInKb. See docs/memory.md")]
+        + "startup. Delete znodes, give the server more memory, or set coordination.memoryLimitInKb. See docs/server/memory.md")]
     private static partial void LogGrowthRejected(ILogger logger, long limit, long count);
 
     [LoggerMessage(423, LogLevel.Information, "The tree has shrunk to {Bytes} of the {Limit} bytes of memory that it may use")]

@@ -215,7 +215,7 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     [LoggerMessage(763, LogLevel.Warning,
         "Sessions that opened before this start can be resumed with a guessable password, because '{DataDirectory}' has data but had no "
         + "file session-passwords. This is expected if the secret is new. Otherwise write 0 to that file and restart the server. See "
-        + "docs/security.md")]
+        + "docs/server/security.md")]
     private static partial void LogOlderSessionsExposed(ILogger logger, string dataDirectory);
 
     public void OlderSessionsExposed(string dataDirectory) => LogOlderSessionsExposed(logger, dataDirectory);

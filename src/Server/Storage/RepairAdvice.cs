@@ -9,7 +9,7 @@ internal static class RepairAdvice
     /// </summary>
     public const string ForMember =
         "On an ensemble member, do not restore or edit files, because the ensemble could lose acknowledged writes. While the other members "
-        + "are serving, replace this member's data as described in docs/ensembles.md.";
+        + "are serving, replace this member's data as described in docs/server/ensembles.md.";
 
     /// <summary>The text to append to advice that is safe only for a standalone server.</summary>
     public const string StandaloneOnly = "This advice is for a standalone server. " + ForMember;

@@ -76,7 +76,7 @@ internal sealed class DataRemovedException(string path) : DiskException(
     path,
     $"'{path}' was deleted, moved or replaced while the server was running, so writes are no longer durable. If it was moved, move it "
     + "back before you restart. Otherwise restore a standalone server from a backup, or replace an ensemble member's data as described in "
-    + "docs/ensembles.md.");
+    + "docs/server/ensembles.md.");
 
 /// <summary>Another process, or another server in this process, uses the directory.</summary>
 internal sealed class DataDirectoryLockedException(string message) : StorageException(message);

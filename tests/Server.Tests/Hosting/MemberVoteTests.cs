@@ -99,7 +99,7 @@ public sealed class MemberVoteTests
         }
     }
 
-    /// <summary>Step 4 of "Keep one member's history" in docs/repair.md.</summary>
+    /// <summary>Step 4 of "Keep one member's history" in docs/server/repair.md.</summary>
     [Fact]
     public void A_rejected_history_is_kept_after_all_if_the_operator_deletes_the_record()
     {

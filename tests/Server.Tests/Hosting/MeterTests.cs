@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The meter publishes the instruments listed in docs/metrics.md, and their values follow client activity.</summary>
+/// <summary>The meter publishes the instruments listed in docs/reference/metrics.md, and their values follow client activity.</summary>
 public sealed partial class MeterTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -94,7 +94,7 @@ public sealed partial class MeterTests : IDisposable
         DirectoryInfo? directory = new(AppContext.BaseDirectory);
         while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Recipes.sln")))
             directory = directory.Parent;
-        foreach (string line in File.ReadLines(Path.Combine(directory!.FullName, "docs", "metrics.md")))
+        foreach (string line in File.ReadLines(Path.Combine(directory!.FullName, "docs", "reference", "metrics.md")))
         {
             if (!line.StartsWith("| `coordination.server.", StringComparison.Ordinal))
                 continue;

@@ -7,7 +7,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/simulation.md lists the
+/// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/internals/simulation.md lists the
 /// invariants by name.
 /// </summary>
 internal sealed partial class WorldRules(SimulatedWorld world)

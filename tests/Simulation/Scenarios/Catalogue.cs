@@ -2,7 +2,7 @@ using Coordination.Simulation.Episodes;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>All named scenarios. docs/simulation.md describes them.</summary>
+/// <summary>All named scenarios. docs/internals/simulation.md describes them.</summary>
 internal static class Catalogue
 {
     public static readonly Scenario[] All =

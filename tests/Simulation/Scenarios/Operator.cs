@@ -2,7 +2,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>The steps of the procedures in docs/repair.md, for an ensemble of three.</summary>
+/// <summary>The steps of the procedures in docs/server/repair.md, for an ensemble of three.</summary>
 internal sealed class Operator(Stage stage)
 {
     /// <summary>The number of start orders. Consecutive seeds cover them all.</summary>

@@ -5,7 +5,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>The procedures of docs/repair.md. The seed chooses the order in which the members start, and which of them restart.</summary>
+/// <summary>The procedures of docs/server/repair.md. The seed chooses the order in which the members start, and which of them restart.</summary>
 internal static class ProcedureScenarios
 {
     /// <summary>Fails if the rejected history leads, or is mixed with the leader's.</summary>

@@ -5,11 +5,11 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>The allowed dependencies, read from the tables in docs/architecture.md.</summary>
+/// <summary>The allowed dependencies, read from the tables in docs/internals/architecture.md.</summary>
 [Trait("Category", "Gate")]
 public sealed class LayeringTests
 {
-    private const string Document = "docs/architecture.md";
+    private const string Document = "docs/internals/architecture.md";
     private const string AllAbove = "all above";
 
     public static TheoryData<string, string> Projects => Rows("project");

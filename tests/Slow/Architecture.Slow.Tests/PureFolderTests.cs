@@ -43,7 +43,7 @@ public sealed class PureFolderTests
 
     public static TheoryData<string> Folders =>
     [
-        .. Repository.Table("docs/architecture.md", "folder of Server").Where(row => row[2] == "yes").Select(row => row[0]),
+        .. Repository.Table("docs/internals/architecture.md", "folder of Server").Where(row => row[2] == "yes").Select(row => row[0]),
     ];
 
     [Theory]

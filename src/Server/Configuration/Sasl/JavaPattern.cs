@@ -228,5 +228,5 @@ internal sealed partial class JavaPattern
 
     private FormatException Unsupported() => new(
         $"its regular expression is invalid or not supported at {(_at < _text.Length ? $"'{_text[_at..]}'" : "its end")}. "
-        + "docs/kerberos.md lists the supported syntax");
+        + "docs/server/kerberos.md lists the supported syntax");
 }

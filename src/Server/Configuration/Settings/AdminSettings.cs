@@ -16,7 +16,7 @@ internal static class AdminSettings
     public static SettingGroup Http { get; } = new("HTTP",
     [
         Setting.Switch("admin.enableServer", o => o.Admin.IsOn, (o, v) => o.Admin.Enabled = v,
-            "Whether the [AdminServer](admin-server.md) runs. `no` always wins.")
+            "Whether the [AdminServer](../server/admin-server.md) runs. `no` always wins.")
             with { Default = "yes if `admin.serverPort` is set" },
         Address("admin.serverAddress", o => o.Admin.ListenAddress, (o, v) => o.Admin.ListenAddress = v, "The address of the AdminServer."),
         Setting.Number("admin.serverPort", "", (0, ushort.MaxValue), o => o.Admin.EffectivePort, (o, v) => o.Admin.Port = (int)v,
@@ -33,7 +33,7 @@ internal static class AdminSettings
             "Whether an HTTPS client must present a certificate that `ssl.quorum.trustStore.location` trusts."),
         Setting.Secret("coordination.adminUsers", o => string.Join(';', o.Admin.Users),
             (o, v) => o.Admin.Users = v?.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [],
-            "Who may run the [protected commands](admin-server.md#authorization): `super`, `digest:user:hash` or `x509:subject`, separated "
+            "Who may run the [protected commands](../server/admin-server.md#authorization): `super`, `digest:user:hash` or `x509:subject`, separated "
             + "by semicolons.")
             with { Default = "the superuser, and identities with all permissions on `/`" },
         Setting.Switch("admin.snapshot.enabled", o => o.Admin.AllowSnapshot, (o, v) => o.Admin.AllowSnapshot = v,
@@ -43,7 +43,7 @@ internal static class AdminSettings
         Setting.Milliseconds("admin.rateLimiterIntervalInMS", (0, int.MaxValue), o => o.Admin.RateLimitInterval,
             (o, v) => o.Admin.RateLimitInterval = v, "The shortest time between two `snapshot` commands, and between two `restore` commands."),
         Setting.Text("metricsProvider.className", o => o.Prometheus.IsOn ? PrometheusProvider : DefaultProvider, SetProvider,
-            $"`{PrometheusProvider}` opens the [Prometheus endpoint](monitoring.md#prometheus). Any other class keeps it closed.")
+            $"`{PrometheusProvider}` opens the [Prometheus endpoint](../server/monitoring.md#prometheus). Any other class keeps it closed.")
             with { Default = "Prometheus if `metricsProvider.httpPort` is set" },
         Address("metricsProvider.httpHost", o => o.Prometheus.ListenAddress, (o, v) => o.Prometheus.ListenAddress = v,
             "The address of the Prometheus endpoint."),

@@ -15,7 +15,7 @@ internal static class DataSettings
             "Whether to create missing data directories. With `no`, the server does not start if they are missing."),
         Setting.Switch("db.autocreate", o => o.CreateDatabase, (o, v) => o.CreateDatabase = v,
             "Whether to create an empty database if there is no data. With `no` and no data, a standalone server does not start, and an "
-            + "[ensemble member](ensembles.md) does not vote until it has synchronized with a leader. If only the log in `dataLogDir` is "
+            + "[ensemble member](../server/ensembles.md) does not vote until it has synchronized with a leader. If only the log in `dataLogDir` is "
             + "missing, neither starts. A file named `initialize` in `dataDir` or `dataLogDir` overrides this check and is deleted by the "
             + "first successful start."),
         Setting.Switch("snapshot.trust.empty", o => o.TrustMissingSnapshot, (o, v) => o.TrustMissingSnapshot = v,
@@ -51,7 +51,7 @@ internal static class DataSettings
             "The number of snapshots to keep, with the logs that they need. Only one is kept when the disk is nearly full."),
         Setting.Number("coordination.retainHistoryInMinutes", "minutes", (0, 5_256_000), o => (long)Math.Floor(o.HistoryRetention.TotalMinutes),
             (o, v) => o.HistoryRetention = TimeSpan.FromMinutes(v),
-            "How far back a [point-in-time restore](backup.md#keep-history) can go. Purging keeps the snapshots and logs for this period, "
+            "How far back a [point-in-time restore](../server/backup.md#keep-history) can go. Purging keeps the snapshots and logs for this period, "
             + "unless the disk gets close to its reserve. 0 keeps no extra files."),
         WithUnits(Setting.Number("autopurge.purgeInterval", "", (0, int.MaxValue), o => o.PurgeOldFiles ? 1 : 0, (o, v) => o.PurgeOldFiles = v > 0,
             "0 keeps all files. Any greater value deletes obsolete files after each snapshot and when the disk is nearly full; the "
@@ -63,7 +63,7 @@ internal static class DataSettings
     [
         Setting.Number("coordination.diskReserveInKb", "KiB", (-1, long.MaxValue >> 10), o => o.DiskReserve >> 10 ?? -1,
             (o, v) => o.DiskReserve = v < 0 ? null : v << 10,
-            "The [disk space](disk-space.md) kept free so that sessions can still open and close. -1 means 5% of the disk, at most 1 "
+            "The [disk space](../server/disk-space.md) kept free so that sessions can still open and close. -1 means 5% of the disk, at most 1 "
             + "GiB. 0 disables the reserve."),
         Setting.Milliseconds("coordination.diskReserveCheckMs", (1, int.MaxValue), o => o.DiskReserveCheckInterval,
             (o, v) => o.DiskReserveCheckInterval = v, "The interval between checks of free disk space."),
@@ -73,7 +73,7 @@ internal static class DataSettings
     [
         Setting.Number("coordination.memoryLimitInKb", "KiB", (-1, long.MaxValue >> 10), o => o.MemoryLimit >> 10 ?? -1,
             (o, v) => o.MemoryLimit = v < 0 ? null : v << 10,
-            "The [memory](memory.md) that the server plans with. The tree can use about a third of it. -1 means the GC heap limit, 75% of "
+            "The [memory](../server/memory.md) that the server plans with. The tree can use about a third of it. -1 means the GC heap limit, 75% of "
             + "a container's limit, or the machine's memory. 0 disables the limit. Other values must be at least 1024."),
     ]);
 

@@ -23,7 +23,7 @@ internal static class EnsembleSettings
         Setting.Optional("dynamicConfigFile", o => o.Ensemble.DynamicFile, (o, v) => o.Ensemble.DynamicFile = v,
             "The file that contains the member list. Its extension is the list's version, in hexadecimal."),
         Setting.Switch("coordination.membersInDataDir", o => o.Ensemble.MembersInDataDirectory, (o, v) => o.Ensemble.MembersInDataDirectory = v,
-            "Whether the voters are [stored in `dataDir`](ensembles.md#run-members-from-a-generated-configuration), so that editing the "
+            "Whether the voters are [stored in `dataDir`](../server/ensembles.md#run-members-from-a-generated-configuration), so that editing the "
             + "`server.N` lines cannot change them. Turns `reconfigEnabled` on and `standaloneEnabled` off."),
         Setting.Switch("coordination.bootstrapWhenAllEmpty", o => o.Ensemble.BootstrapsWhenAllEmpty, (o, v) => o.Ensemble.BootstrapsWhenAllEmpty = v,
             "Whether members without data found an ensemble when all listed voters run and have no data. Turns `db.autocreate` off. "

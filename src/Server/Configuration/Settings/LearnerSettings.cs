@@ -22,11 +22,11 @@ internal static class LearnerSettings
             + "and a snapshot otherwise. A negative value always sends a snapshot."),
         Setting.Number("coordination.quarantineLimit", "folders", (0, 1000), o => o.Ensemble.QuarantineLimit,
             (o, v) => o.Ensemble.QuarantineLimit = (int)v,
-            "How many sets of damaged or diverged files the [quarantine folder](repair.md#the-quarantine-folder) takes. When it is "
+            "How many sets of damaged or diverged files the [quarantine folder](../server/repair.md#the-quarantine-folder) takes. When it is "
             + "full, a member that needs repair stays out."),
         Setting.Number("coordination.logForLaggingInKb", "KiB", (0, long.MaxValue >> 10), o => o.Ensemble.MaxLogForLagging >> 10,
             (o, v) => o.Ensemble.MaxLogForLagging = v << 10,
-            "The maximum amount of otherwise obsolete log that is kept for lagging members (see [storage](storage.md)). A member that "
+            "The maximum amount of otherwise obsolete log that is kept for lagging members (see [storage](../internals/storage.md)). A member that "
             + "lags further is sent a snapshot."),
         Setting.Switch("forceSnapshotSync", o => o.Ensemble.ForceSnapshots, (o, v) => o.Ensemble.ForceSnapshots = v,
             "Whether every learner is sent a snapshot. Intended for tests."),

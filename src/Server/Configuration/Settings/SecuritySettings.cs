@@ -71,7 +71,7 @@ internal static class SecuritySettings
             Show = static options => options.Security.SaslEnabled ? SaslProvider : "",
         },
         Setting.Optional("java.security.auth.login.config", o => o.Security.JaasFile, (o, v) => o.Security.JaasFile = v,
-            "A JAAS file whose `Server` section lists the users for SASL DIGEST-MD5, or names the key table for [Kerberos](kerberos.md)."),
+            "A JAAS file whose `Server` section lists the users for SASL DIGEST-MD5, or names the key table for [Kerberos](../server/kerberos.md)."),
         Setting.Text("sasl.serverconfig", o => o.Security.Sasl.Section, (o, v) => o.Security.Sasl.Section = v,
             "The JAAS section for client connections."),
         Setting.Optional("superUser", o => o.Security.Sasl.SuperUsers.GetValueOrDefault(""), (o, v) => o.Security.Sasl.SuperUsers[""] = v,
@@ -85,7 +85,7 @@ internal static class SecuritySettings
         Setting.Switch("kerberos.removeRealmFromPrincipal", o => o.Security.Kerberos.RemoveRealmFromPrincipal,
             (o, v) => o.Security.Kerberos.RemoveRealmFromPrincipal = v, "Whether a Kerberos client's id omits the realm of its principal."),
         Setting.Optional("security.auth_to_local", o => o.Security.Kerberos.NameRules, (o, v) => o.Security.Kerberos.NameRules = v ?? "",
-            "The [rules](kerberos.md#map-principals-to-ids) that map a Kerberos principal to a short name."),
+            "The [rules](../server/kerberos.md#map-principals-to-ids) that map a Kerberos principal to a short name."),
         Setting.Optional("java.security.krb5.realm", o => o.Security.Kerberos.DefaultRealm, (o, v) => o.Security.Kerberos.DefaultRealm = v,
             "The realm that the rule `DEFAULT` applies to.")
             with { Default = "`default_realm` in `krb5.conf`, or else the service's realm" },

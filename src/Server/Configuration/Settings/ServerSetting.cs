@@ -2,7 +2,7 @@ namespace Coordination.Server.Configuration;
 
 /// <summary>
 /// A supported setting: its key, its valid values and the option that it sets. Error messages, the validation of options set in code and
-/// docs/configuration.md all derive from it. Create one with <see cref="Setting"/>.
+/// docs/reference/configuration.md all derive from it. Create one with <see cref="Setting"/>.
 /// </summary>
 internal sealed record ServerSetting
 {

@@ -42,7 +42,7 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
         {
             throw new BackupException(BackupFailure.EnsembleMember,
                 "This server is a member of an ensemble, and a restore would make it diverge from the others. Stop all members, and "
-                + "build their data directories with 'coordination restore'. See docs/backup.md.");
+                + "build their data directories with 'coordination restore'. See docs/server/backup.md.");
         }
 
         TaskCompletionSource command = await BeginCommandAsync(cancellationToken).ConfigureAwait(false);

@@ -81,7 +81,7 @@ internal static class ExpectedData
     public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
         ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
           + "every listed voter runs and has no data either. If the members with data are too few for a quorum, see 'Replace a member "
-          + "that lost its data' in docs/ensembles.md"
+          + "that lost its data' in docs/server/ensembles.md"
         : $"There is no data in '{storage.SnapshotFiles}', and db.autocreate is off: this member does not vote until it has synchronized "
           + "with a leader. If the whole ensemble is new, stop all members, create an empty file such as "
           + $"'{PermissionIn(storage.DataDirectory)}' on each, and start them. If one member has data, create the file on only as many "

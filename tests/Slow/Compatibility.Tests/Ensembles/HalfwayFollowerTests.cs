@@ -21,7 +21,7 @@ public sealed class HalfwayFollowerTests
         ProofScale.Of(quick: 1, middle: 1, full: 2) == 1 ? [MemberKind.Apache] : [MemberKind.Apache, MemberKind.Own];
 
     /// <summary>
-    /// Confirms a statement about Apache in <c>docs/compatibility.md</c>. If a later release fails this test, update that page.
+    /// Confirms a statement about Apache in <c>docs/reference/compatibility.md</c>. If a later release fails this test, update that page.
     /// </summary>
     [Theory]
     [MemberData(nameof(Leaders))]

@@ -3,7 +3,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Follows <c>docs/migrating-from-apache.md</c>. Three Apache servers with Debian's configuration are replaced one at a time by
+/// Follows <c>docs/server/migrating-from-apache.md</c>. Three Apache servers with Debian's configuration are replaced one at a time by
 /// Coordination servers, and then rolled back, while clients write.
 /// </summary>
 public sealed class MigrationTests

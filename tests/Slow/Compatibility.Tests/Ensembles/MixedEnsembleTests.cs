@@ -5,7 +5,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>
 /// Kills and restarts the members of a mixed Coordination and Apache ensemble with an observer. At the end, Apache's server opens the
 /// Coordination members' data. The load is light and Apache takes no snapshot, because under more load Apache 3.8.0 loses writes and
-/// sessions even by itself (ZOOKEEPER-4643, 4712 and others, see <c>docs/compatibility.md</c>). The all-Apache case only reports its
+/// sessions even by itself (ZOOKEEPER-4643, 4712 and others, see <c>docs/reference/compatibility.md</c>). The all-Apache case only reports its
 /// losses. In the other cases, <c>COORDINATION_MIXED_WINDOW</c> sets each client's number of writes in flight.
 /// </summary>
 public sealed class MixedEnsembleTests

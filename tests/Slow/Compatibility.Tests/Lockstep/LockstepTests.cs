@@ -11,7 +11,7 @@ namespace Coordination.Compatibility.Tests.Lockstep;
 [Trait("Category", "Gate")]
 public sealed class LockstepTests
 {
-    private const string Document = "docs/compatibility.md";
+    private const string Document = "docs/reference/compatibility.md";
 
     [Fact]
     public async Task Both_servers_send_the_same_responses_except_for_the_accepted_differences()

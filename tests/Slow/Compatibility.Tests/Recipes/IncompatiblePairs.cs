@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Pairs of recipes that must not share a path, each with a demonstration of the failure. docs/compatibility.md lists the same pairs with
+/// Pairs of recipes that must not share a path, each with a demonstration of the failure. docs/reference/compatibility.md lists the same pairs with
 /// alternatives.
 /// </summary>
 internal static class IncompatiblePairs

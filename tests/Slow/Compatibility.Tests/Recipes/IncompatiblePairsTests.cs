@@ -5,7 +5,7 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Every pair that the documentation lists as incompatible fails, and the documentation lists every known pair.</summary>
 public sealed class IncompatiblePairsTests
 {
-    private const string Document = "docs/compatibility.md";
+    private const string Document = "docs/reference/compatibility.md";
 
     [Fact]
     public async Task Each_incompatible_pair_fails_as_documented()

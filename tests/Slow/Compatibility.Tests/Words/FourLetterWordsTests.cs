@@ -8,7 +8,7 @@ namespace Coordination.Compatibility.Tests.Words;
 [Trait("Category", "Gate")]
 public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFixture<WordServers>
 {
-    private const string Document = "docs/compatibility.md";
+    private const string Document = "docs/reference/compatibility.md";
 
     private readonly WordScene _theirs = servers.Theirs;
     private readonly WordScene _ours = servers.Ours;
@@ -23,7 +23,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     }
 
     /// <summary>
-    /// Coordination does not count four-letter commands as packets (docs/compatibility.md), so the packet counts are masked.
+    /// Coordination does not count four-letter commands as packets (docs/reference/compatibility.md), so the packet counts are masked.
     /// </summary>
     [Fact]
     public async Task Srvr_and_stat_return_the_same_lines()

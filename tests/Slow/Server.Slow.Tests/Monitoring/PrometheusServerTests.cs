@@ -77,7 +77,7 @@ public sealed partial class PrometheusServerTests : IDisposable
         }, Cancellation);
         string rules = await File.ReadAllTextAsync(Rules, Cancellation);
         string tests = await File.ReadAllTextAsync(RuleTests, Cancellation);
-        string runbook = await File.ReadAllTextAsync(Path.Combine(Root, "docs", "alerts.md"), Cancellation);
+        string runbook = await File.ReadAllTextAsync(Path.Combine(Root, "docs", "server", "alerts.md"), Cancellation);
 
         string[] alerts = [.. AlertName().Matches(rules).Select(static match => match.Value)];
         Assert.NotEmpty(alerts);

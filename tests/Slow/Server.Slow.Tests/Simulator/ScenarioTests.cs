@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Simulator;
 
-/// <summary>Runs each scenario with several seeds. docs/simulation.md describes the scenarios.</summary>
+/// <summary>Runs each scenario with several seeds. docs/internals/simulation.md describes the scenarios.</summary>
 [Trait("Category", "Gate")]
 public sealed class ScenarioTests
 {

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>A difference that is accepted anywhere in a script. Its row in docs/compatibility.md gives the reason.</summary>
+/// <summary>A difference that is accepted anywhere in a script. Its row in docs/reference/compatibility.md gives the reason.</summary>
 /// <param name="Row">The name of the row.</param>
 /// <param name="Holds">Given the request, Apache's error code and Coordination's, returns whether this difference applies.</param>
 internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCode, ErrorCode, bool> Holds)
