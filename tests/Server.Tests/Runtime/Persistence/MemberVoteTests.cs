@@ -101,7 +101,7 @@ public sealed class MemberVoteTests
         }
     }
 
-    /// <summary>Step 4 of "Keep one member's history" in docs/repair.md.</summary>
+    /// <summary>Step 4 of "Keep one member's history" in docs/server/repair.md.</summary>
     [Fact]
     public void Rejected_history_is_trusted_again_if_the_operator_deletes_the_commit_record()
     {
