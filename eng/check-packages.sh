@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Packs all packages and checks each one's README, license, assembly, XML documentation, symbols and analyzers. A package that may use
+# Packs all packages and checks each one's README, icon, license, assembly, XML documentation, symbols and analyzers. A package that may use
 # the internals of another must depend on its exact version. Then installs the tool outside the checkout and uses its server.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -30,7 +30,7 @@ name, package, symbols = sys.argv[1:]
 files = zipfile.ZipFile(package).namelist()
 spec = zipfile.ZipFile(package).read(f"{name}.nuspec").decode("utf-8")
 folder = "tools/net10.0/any" if name == "Coordination.Cli" else "lib/net10.0"
-problems = [f"{file} is missing" for file in (f"{folder}/{name}.dll", f"{folder}/{name}.xml") if file not in files]
+problems = [f"{file} is missing" for file in (f"{folder}/{name}.dll", f"{folder}/{name}.xml", "icon.png") if file not in files]
 readme = zipfile.ZipFile(package).read("README.md").decode("utf-8")
 if not readme.startswith(f"# {name}\n"):
     problems.append("the README is not the package's own")
