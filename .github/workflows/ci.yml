@@ -16,6 +16,24 @@ jobs:
   gate:
     uses: ./.github/workflows/debian.yml
 
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: eng/build-site.sh
+      - uses: actions/upload-artifact@v5
+        with:
+          name: site
+          path: artifacts/site
+          if-no-files-found: error
+          overwrite: true
+
   fast-suite:
     strategy:
       fail-fast: false

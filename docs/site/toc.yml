@@ -1,0 +1,9 @@
+- name: Manual
+  href: ../toc.yml
+  topicHref: ../README.md
+- name: API reference
+  href: ../../artifacts/site-metadata/api/
+- name: Changelog
+  href: ../../CHANGELOG.md
+- name: Contributing
+  href: ../../CONTRIBUTING.md
