@@ -11,8 +11,6 @@ namespace Coordination.Compatibility.Tests.Lockstep;
 [Trait("Category", "Gate")]
 public sealed class LockstepTests
 {
-    private const string Document = "docs/reference/compatibility.md";
-
     [Fact]
     public async Task Both_servers_send_the_same_responses_except_for_the_accepted_differences()
     {
@@ -42,15 +40,9 @@ public sealed class LockstepTests
     [Fact]
     public void The_documented_differences_match_the_accepted_ones()
     {
-        IEnumerable<string> explained =
-            from line in File.ReadLines(Path.Combine(Root(), Document))
-                .SkipWhile(static line => !line.StartsWith("| request |", StringComparison.Ordinal)).Skip(2)
-                .TakeWhile(static line => line.StartsWith('|'))
-            select line.Split('|', StringSplitOptions.TrimEntries)[1];
-
         IEnumerable<string> accepted = AcceptedDifference.All.Select(static difference => difference.Request)
             .Union(ScriptDifference.All.Select(static difference => difference.Row), StringComparer.Ordinal);
-        Assert.Equal(accepted.Order(StringComparer.Ordinal), explained.Order(StringComparer.Ordinal));
+        Assert.Equal(accepted.Order(StringComparer.Ordinal), CompatibilityPage.Cases("difference"));
     }
 
     private static async Task<IReadOnlyDictionary<string, LockstepAnswer>> AnswersAsync(EndPoint server)
@@ -85,13 +77,5 @@ public sealed class LockstepTests
         {
             return false;
         }
-    }
-
-    private static string Root()
-    {
-        DirectoryInfo? directory = new(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Recipes.sln")))
-            directory = directory.Parent;
-        return directory?.FullName ?? throw new InvalidOperationException("The tests do not run inside the repository.");
     }
 }

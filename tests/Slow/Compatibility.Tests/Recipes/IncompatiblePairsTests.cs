@@ -5,8 +5,6 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>Every pair that the documentation lists as incompatible fails, and the documentation lists every known pair.</summary>
 public sealed class IncompatiblePairsTests
 {
-    private const string Document = "docs/reference/compatibility.md";
-
     [Fact]
     public async Task Each_incompatible_pair_fails_as_documented()
     {
@@ -29,16 +27,6 @@ public sealed class IncompatiblePairsTests
     }
 
     [Fact]
-    public void The_documented_table_lists_exactly_the_tested_pairs()
-    {
-        string? root = AppContext.BaseDirectory;
-        while (root is not null && !File.Exists(Path.Combine(root, Document)))
-            root = Path.GetDirectoryName(root);
-        IEnumerable<string> documented =
-            from line in File.ReadLines(Path.Combine(root!, Document))
-                .SkipWhile(static line => !line.StartsWith("| on one path |", StringComparison.Ordinal)).Skip(2)
-                .TakeWhile(static line => line.StartsWith('|'))
-            select line.Split('|', StringSplitOptions.TrimEntries)[1];
-        Assert.Equal(IncompatiblePairs.All.Keys.Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));
-    }
+    public void The_documented_table_lists_exactly_the_tested_pairs() =>
+        Assert.Equal(IncompatiblePairs.All.Keys.Order(StringComparer.Ordinal), CompatibilityPage.Cases("pair"));
 }

@@ -8,8 +8,6 @@ namespace Coordination.Compatibility.Tests.Words;
 [Trait("Category", "Gate")]
 public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFixture<WordServers>
 {
-    private const string Document = "docs/reference/compatibility.md";
-
     private readonly WordScene _theirs = servers.Theirs;
     private readonly WordScene _ours = servers.Ours;
 
@@ -111,8 +109,8 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
         IEnumerable<string> theirs = Lines(await _theirs.AskAsync("mntr")).Keys;
         Regex[] told =
         [
-            .. from line in File.ReadLines(Path.Combine(Repository(), Document))
-                   .SkipWhile(static line => !line.StartsWith("| lines of `mntr` left out |", StringComparison.Ordinal)).Skip(2)
+            .. from line in CompatibilityPage.Lines()
+                   .SkipWhile(static line => !line.StartsWith("| Omitted keys |", StringComparison.Ordinal)).Skip(2)
                    .TakeWhile(static line => line.StartsWith('|'))
                from Match name in Code().Matches(line.Split('|')[1])
                let pattern = Regex.Escape(name.Groups["name"].Value).Replace(@"\*", ".*", StringComparison.Ordinal)
@@ -146,14 +144,6 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
                 .Select(static block => string.Join('|', block.Value.Trim().Split("\n\t").Take(1).Concat(block.Value.Trim().Split("\n\t").Skip(1).Order(StringComparer.Ordinal))))
                 .Order(StringComparer.Ordinal),
         ];
-    }
-
-    private static string Repository()
-    {
-        DirectoryInfo? directory = new(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Recipes.sln")))
-            directory = directory.Parent;
-        return directory!.FullName;
     }
 
     [GeneratedRegex(@"(?<key>Received|Sent): \d+", RegexOptions.ExplicitCapture, 5000)]

@@ -1,0 +1,22 @@
+namespace Coordination.Compatibility.Tests;
+
+/// <summary>Reads the manual's list of differences from Apache ZooKeeper.</summary>
+internal static class CompatibilityPage
+{
+    private const string Page = "docs/reference/compatibility.md";
+
+    public static string[] Lines()
+    {
+        string? root = AppContext.BaseDirectory;
+        while (root is not null && !File.Exists(Path.Combine(root, Page)))
+            root = Path.GetDirectoryName(root);
+        return File.ReadAllLines(Path.Combine(root ?? throw new FileNotFoundException($"The tests cannot find {Page}."), Page));
+    }
+
+    /// <summary>Returns the sorted test cases that table rows name in hidden comments: <c>&lt;!-- kind: name --&gt;</c>.</summary>
+    public static IEnumerable<string> Cases(string kind) =>
+        Lines().Where(static line => line.StartsWith('|'))
+            .SelectMany(row => row.Split($"<!-- {kind}: ").Skip(1))
+            .Select(static rest => rest[..rest.IndexOf(" -->", StringComparison.Ordinal)])
+            .Order(StringComparer.Ordinal);
+}
