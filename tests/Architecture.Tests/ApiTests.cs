@@ -16,7 +16,7 @@ public sealed class ApiTests
         "Orleans", "AspNetCore", "Caching",
     ];
 
-    /// <summary>A change of the public API shows up as a change of a file under tests/Architecture.Tests/PublicApi, which a reviewer sees.</summary>
+    /// <summary>Any change to the public API must also change a file in <c>PublicApi</c>, where a reviewer sees it.</summary>
     [Theory]
     [MemberData(nameof(Packages))]
     public void The_public_api_is_the_approved_one(string package)

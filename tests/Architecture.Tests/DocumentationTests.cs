@@ -23,12 +23,39 @@ public sealed partial class DocumentationTests
         Rule.HasNoViolations(broken);
     }
 
+    /// <summary>Released packages and messages contain these links, so a page that moves leaves a forwarding page.</summary>
+    [Fact]
+    public void Every_link_in_a_release_still_resolves() => Rule.HasNoViolations(
+        from target in Repository.Text("tests/Architecture.Tests/ReleasedLinks.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        let problem = Problem("README.md", target)
+        where problem is not null
+        select $"{target} {problem}");
+
+    [Fact]
+    public void Messages_and_comments_name_only_current_pages() => Rule.HasNoViolations(
+        from file in Repository.Sources("src", "tests", "bench", "samples").Concat(Repository.Files("*", "conf", "deploy", "eng"))
+        from match in PagePath.Matches(Repository.Text(file))
+        let problem = Problem("README.md", match.Value) ?? (IsForwardingPage(match.Groups["page"].Value) ? "has moved" : null)
+        where problem is not null
+        select $"{file}: {match.Value} {problem}");
+
+    [Fact]
+    public void The_table_of_contents_lists_every_page()
+    {
+        string contents = Repository.Text("docs/toc.yml");
+
+        Rule.HasNoViolations(Repository.Files("*.md", "docs").Where(page =>
+            !IsForwardingPage(page) && !page.StartsWith("docs/site/", StringComparison.Ordinal)
+            && !contents.Contains($"href: {page["docs/".Length..]}\n", StringComparison.Ordinal)));
+    }
+
     /// <summary>Paths in architecture.md are relative to the repository root or to a project folder.</summary>
     [Fact]
     public void Every_file_named_in_the_architecture_page_exists()
     {
         string[] homes = ["", "src/Server", "src/Client", "src/Protocol", "src/Recipes"];
-        string[] named = [.. Source.Matches(Repository.Text("docs/internals/architecture.md")).Select(match => match.Groups["file"].Value).Distinct()];
+        string page = Repository.Text("docs/internals/architecture.md");
+        string[] named = [.. Source.Matches(page).Select(match => match.Groups["file"].Value).Distinct()];
 
         Rule.HasNoViolations(named.Where(file => !homes.Any(home => File.Exists(Path.Combine(Repository.Root, home, file)))));
         Assert.NotEmpty(named);
@@ -50,6 +77,8 @@ public sealed partial class DocumentationTests
             select $"{page} lacks '{heading}'");
     }
 
+    private static bool IsForwardingPage(string page) => Repository.Text(page).StartsWith("This page has moved", StringComparison.Ordinal);
+
     private static string? Problem(string document, string target)
     {
         string[] parts = target.Split('#', 2);
@@ -67,14 +96,17 @@ public sealed partial class DocumentationTests
     [
         .. from line in text.Split('\n')
            where line.StartsWith('#')
-           let heading = line.TrimStart('#').Trim().ToLowerInvariant()
+           let heading = Link.Replace(line, "${text}").TrimStart('#').Trim().ToLowerInvariant()
            select new string([.. heading.Where(c => char.IsLetterOrDigit(c) || c is ' ' or '-' or '_')]).Replace(' ', '-'),
     ];
 
     private static string WithoutCode(string text) => Code.Replace(text, "");
 
-    [GeneratedRegex(@"\[[^\]]*\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(@"\[(?<text>[^\]]*)\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Link { get; }
+
+    [GeneratedRegex(@"(?<page>\bdocs/[\w/-]+\.md)(#[\w-]+)?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex PagePath { get; }
 
     [GeneratedRegex(@"`(?<file>[\w./]+\.cs)`", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Source { get; }

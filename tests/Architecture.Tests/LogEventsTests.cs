@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>docs/reference/log-events.md lists every <c>[LoggerMessage]</c> in the sources. <c>UPDATE_API=1</c> regenerates its tables.</summary>
+/// <summary>The log event reference lists every <c>[LoggerMessage]</c>. <c>UPDATE_API=1</c> regenerates its tables.</summary>
 public sealed class LogEventsTests
 {
     private const string Page = "docs/reference/log-events.md";
