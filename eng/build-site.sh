@@ -7,4 +7,4 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 dotnet build tests/Architecture.Tests --verbosity quiet
 dotnet tool restore
 rm -rf artifacts/site artifacts/site-metadata
-dotnet docfx docs/site/docfx.json --warningsAsErrors "$@"
+dotnet docfx docfx.json --warningsAsErrors "$@"
