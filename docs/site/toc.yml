@@ -1,5 +1,5 @@
 - name: Manual
-  href: ../toc.yml
+  href: ../
   topicHref: ../README.md
 - name: API reference
   href: ../../artifacts/site-metadata/api/
