@@ -9,8 +9,6 @@ namespace Coordination.Compatibility.Tests.Words;
 [Trait("Category", "Gate")]
 public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFixture<WordServers>
 {
-    private const string Document = "docs/reference/compatibility.md";
-
     private readonly WordScene _theirs = servers.Theirs;
     private readonly WordScene _ours = servers.Ours;
 
@@ -112,8 +110,8 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
         IEnumerable<string> theirs = Lines(await _theirs.AskAsync("mntr")).Keys;
         Regex[] told =
         [
-            .. from line in File.ReadLines(RepositoryRoot.Combine(Document))
-                   .SkipWhile(static line => !line.StartsWith("| lines of `mntr` left out |", StringComparison.Ordinal)).Skip(2)
+            .. from line in CompatibilityPage.Lines()
+                   .SkipWhile(static line => !line.StartsWith("| Omitted keys |", StringComparison.Ordinal)).Skip(2)
                    .TakeWhile(static line => line.StartsWith('|'))
                from Match name in Code().Matches(line.Split('|')[1])
                let pattern = Regex.Escape(name.Groups["name"].Value).Replace(@"\*", ".*", StringComparison.Ordinal)
