@@ -68,6 +68,7 @@
     - href: server/data-directory.md
     - href: server/disk-space.md
     - href: server/memory.md
+    - href: server/capacity.md
     - href: server/migrating-from-apache.md
     - href: server/troubleshooting.md
 - name: Reference
