@@ -95,9 +95,9 @@ internal sealed class DigestAudit(
             return ResynchronizeOutliers(agreed) ? Explain(_at) : null;
         if (!_isRunning)
         {
-            string digests = string.Join(", ", _answers.Select(
+            string reported = string.Join(", ", _answers.Select(
                 answer => $"server {answer.Key} has {answer.Value.Digest:x}{(_copies.Contains(answer.Key) ? " (a copy)" : "")}"));
-            context.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {digests}");
+            context.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {reported}");
         }
 
         return null;
