@@ -26,6 +26,7 @@ public sealed class PureFolderTests
         "System.Net.IPAddress",
         "System.Net.IPEndPoint",
         "System.Net.Sockets.AddressFamily",
+        "System.IO.Hashing.Crc32",
         "System.IO.InvalidDataException",
     ];
 
